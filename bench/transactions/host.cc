@@ -42,11 +42,11 @@ Host::Host(HostOptions options)
       logs_(std::make_unique<log::LogStore>(*store_, storage_.NewStrand(), log::LogStoreOptions{},
                                             logger_, metrics_)) {
   for (std::uint64_t i = 1; i <= options_.partitions; ++i) {
-    parts_.push_back(OpenPart(PartitionId{i}));
+    parts_.push_back(OpenPart(StorageId{i}));
   }
 }
 
-std::unique_ptr<Host::Part> Host::OpenPart(PartitionId id) {
+std::unique_ptr<Host::Part> Host::OpenPart(StorageId id) {
   consensus::ConfState conf;
   conf.voters = options_.voters;
   logs_->Bootstrap(id, {.replica = options_.self, .incarnation = id.value}, conf.Encode()).value();
@@ -69,7 +69,7 @@ std::unique_ptr<Host::Part> Host::OpenPart(PartitionId id) {
     part->log = std::make_unique<log::LocalLog>(id, *part->strand, *logs_, log::LocalLogOptions{});
   }
   part->manager =
-      txn::TransactionManager::Create(txn::TransactionManagerDeps{.partition = id,
+      txn::TransactionManager::Create(txn::TransactionManagerDeps{.storage_id = id,
                                                                   .strand = *part->strand,
                                                                   .storage = *part->storage,
                                                                   .log = *part->log,

@@ -66,7 +66,7 @@ class Host {
   };
   class Wire;
 
-  std::unique_ptr<Part> OpenPart(PartitionId id);
+  std::unique_ptr<Part> OpenPart(StorageId id);
 
   const HostOptions options_;
   env::PosixClock clock_;

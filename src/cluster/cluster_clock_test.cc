@@ -109,8 +109,8 @@ class ClusterClockTest : public ClusterTest {
     for (const auto& node : nodes_) {
       const std::vector<RepositoryDescription> all = node->node->ListRepositories().value();
       for (const RepositoryDescription& repository : all) {
-        const std::string root =
-            DataDirectory::PartitionIn(node->options.data_directory, repository.partition);
+        const std::string root = DataDirectory::PartitionIn(node->options.data_directory,
+                                                            FirstStorageId(repository.partition));
         const Result<std::vector<std::string>> files = node->files.List(root + "/objects/pack");
         for (const std::string& file : files ? *files : std::vector<std::string>()) {
           const Result<std::uint64_t> size =

@@ -359,9 +359,10 @@ TEST_F(ClusterTest, ARecoveryUsesWhatWasSetAside) {
     const log::LogStore logs(*store, world.log.NewStrand(), {}, world.logger, world.metrics);
     LocalRecords records(*store);
     ASSERT_TRUE(records.Load());
-    ASSERT_TRUE(records.SaveRejoined(*records.identity(),
-                                     {{kMetaPartition, LocalRecords::NextNumber(kMetaPartition)},
-                                      {partition, LocalRecords::NextNumber(partition)}}));
+    ASSERT_TRUE(records.SaveRejoined(
+        *records.identity(),
+        {{FirstStorageId(kMetaPartition), NextStorageId(FirstStorageId(kMetaPartition))},
+         {FirstStorageId(partition), NextStorageId(FirstStorageId(partition))}}));
     const RecoveryPlan plan = PlanRecovery({Summarize(*store, logs).value()}).value();
     EXPECT_EQ(plan.groups.back().from, NodeId{3});
     ASSERT_TRUE(Recover(plan, std::string(16, 'n'), *store, logs));
@@ -382,11 +383,11 @@ TEST_F(ClusterTest, ARecoveryEndsALogWhereItTurnsIntoAnotherHistory) {
     const ReplicaSummary before = Summarize(*store, logs)->replicas.back();
     LocalRecords records(*store);
     ASSERT_TRUE(records.Load());
-    const PartitionId number = records.StoredAs(partition);
+    const StorageId storage_id = records.StoredAs(partition);
     // An entry fits only the state before it.
-    const auto entries =
-        logs.Read(number, logs.FindTruncated(number)->lsn.Next(), before.last.lsn.Next(), 1 << 20)
-            .value();
+    const auto entries = logs.Read(storage_id, logs.FindTruncated(storage_id)->lsn.Next(),
+                                   before.last.lsn.Next(), 1 << 20)
+                             .value();
     const auto change = std::find_if(entries.rbegin(), entries.rend(), [](const auto& entry) {
       return entry.type == consensus::EntryType::kNormal && !entry.data.empty();
     });
@@ -396,7 +397,7 @@ TEST_F(ClusterTest, ARecoveryEndsALogWhereItTurnsIntoAnotherHistory) {
     foreign.term = before.last.term;
     std::promise<void> stored;
     const auto strand = world.log.NewStrand();
-    logs.Persist({.partition = number, .entries = {foreign}}, *strand,
+    logs.Persist({.storage_id = storage_id, .entries = {foreign}}, *strand,
                  [&stored] { stored.set_value(); });
     stored.get_future().wait();
 

@@ -76,7 +76,7 @@ class ClusterWitnessTest : public ClusterTest {
 
   std::string Data(std::size_t index) const { return nodes_[index]->options.data_directory; }
   std::string Root(std::size_t index) const {
-    return DataDirectory::PartitionIn(Data(index), partition_);
+    return DataDirectory::PartitionIn(Data(index), FirstStorageId(partition_));
   }
   bool Has(std::size_t index, const git::ObjectId& id) {
     const std::shared_ptr<Repository> repository = Open(*nodes_[index], "a");
@@ -99,7 +99,8 @@ class ClusterWitnessTest : public ClusterTest {
   // As a release without inventories leaves it: the replica has moved on, and the record has not.
   void StopWithOutdatedInventory() {
     const objects::Inventory before{.packs = {{"pack-repacked", {}}}, .verified = true};
-    ASSERT_TRUE(InventoryRecord(*StopAndOpenStore(0), partition_).Save(before, Lsn{6}, true));
+    ASSERT_TRUE(InventoryRecord(*StopAndOpenStore(0), FirstStorageId(partition_))
+                    .Save(before, Lsn{6}, true));
   }
 
   std::chrono::seconds scrub_interval_{0};
@@ -189,8 +190,8 @@ TEST_F(ClusterWitnessTest, ALossBeforeTheFirstInventoryIsFound) {
 
 TEST_F(ClusterWitnessTest, ACopyThatLacksObjectsIsRefusedAlthoughItsSourceKnowsOfNoLoss) {
   Begin(1);
-  ASSERT_TRUE(
-      InventoryRecord(*StopAndOpenStore(0), partition_).Save({.verified = true}, Lsn{1000}, true));
+  ASSERT_TRUE(InventoryRecord(*StopAndOpenStore(0), FirstStorageId(partition_))
+                  .Save({.verified = true}, Lsn{1000}, true));
   std::filesystem::remove_all(Root(0));
   Start(0);
   Start(1);

@@ -107,15 +107,15 @@ GroupCensus::Members GroupCensus::FindExpected(const CatalogRecord& record) cons
 }
 
 bool GroupCensus::IsRegular(PartitionId partition, const Members& expected) const {
-  const PartitionId number = deps_.records.StoredAs(partition);
-  const Result<log::Member> stored = deps_.logs.FindMember(number);
+  const StorageId storage_id = deps_.records.StoredAs(partition);
+  const Result<log::Member> stored = deps_.logs.FindMember(storage_id);
   if (!stored) {
     return stored.error().code() == Code::kNotFound && !expected.Contains(self());
   }
   const Result<consensus::ConfState> conf = consensus::ConfState::Decode(stored->conf_state);
   return conf && conf->voters_outgoing.empty() && expected.Contains(self()) &&
          ToCensusMembers(conf->voters, conf->learners) == expected &&
-         txn::Snapshot::Take(number, deps_.store);
+         txn::Snapshot::Take(storage_id, deps_.store);
 }
 
 std::optional<std::set<PartitionId>> GroupCensus::ListIrregular(Lsn position) {

@@ -253,25 +253,26 @@ Status Joiner::NoteJoined(const NodeIdentity& identity) {
   if (!Rejoins()) {
     return deps_.records.SaveIdentity(identity);
   }
-  std::set<PartitionId> numbers;
-  for (const PartitionId number : QUORATE_TRY(deps_.stores.logs->Partitions())) {
-    numbers.insert(number);
+  std::set<StorageId> storage_ids;
+  for (const StorageId storage_id : QUORATE_TRY(deps_.stores.logs->StorageIds())) {
+    storage_ids.insert(storage_id);
   }
-  for (const PartitionId number : QUORATE_TRY(deps_.data.PartitionDirectories())) {
-    numbers.insert(number);
+  for (const StorageId storage_id : QUORATE_TRY(deps_.data.PartitionDirectories())) {
+    storage_ids.insert(storage_id);
   }
   // Of each partition. The start removes those that are neither in use nor set aside.
-  std::map<PartitionId, PartitionId> newest;
-  for (const PartitionId number : numbers) {
-    newest.insert_or_assign(LocalRecords::PartitionOf(number), number);
+  std::map<PartitionId, StorageId> newest;
+  for (const StorageId storage_id : storage_ids) {
+    newest.insert_or_assign(PartitionOf(storage_id), storage_id);
   }
-  std::map<PartitionId, PartitionId> replaced;
-  for (const PartitionId number : numbers) {
-    const PartitionId partition = LocalRecords::PartitionOf(number);
-    const PartitionId in_use = deps_.records.StoredAs(partition);
+  std::map<StorageId, StorageId> replaced;
+  for (const StorageId storage_id : storage_ids) {
+    const PartitionId partition = PartitionOf(storage_id);
+    const StorageId in_use = deps_.records.StoredAs(partition);
     // A later folder without records may be the replica that a lost or older store has forgotten.
-    if (number == in_use || (number > in_use && !MayHaveReplica(*deps_.stores.logs, number))) {
-      replaced.emplace(number, LocalRecords::NextNumber(newest.at(partition)));
+    if (storage_id == in_use ||
+        (storage_id > in_use && !MayHaveReplica(*deps_.stores.logs, storage_id))) {
+      replaced.emplace(storage_id, NextStorageId(newest.at(partition)));
     }
   }
   deps_.events.Add(

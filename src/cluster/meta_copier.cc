@@ -32,9 +32,9 @@ Status MetaCopier::CopyMeta(const std::function<bool()>& cancelled) {
     if (!offer) {
       return Error(Code::kCancelled, "the node is stopping");
     }
-    const PartitionId number = deps_.records.StoredAs(kMetaPartition);
+    const StorageId storage_id = deps_.records.StoredAs(kMetaPartition);
     const Result<CopiedState> copied = CopyState({.partition = kMetaPartition,
-                                                  .number = number,
+                                                  .storage_id = storage_id,
                                                   .from = NodeOf(offer->from),
                                                   .cancelled = cancelled},
                                                  deps_.env, deps_.stores, deps_.data, deps_.links);
@@ -43,7 +43,7 @@ Status MetaCopier::CopyMeta(const std::function<bool()>& cancelled) {
       continue;
     }
     return deps_.stores.logs->Install(
-        number, {.replica = offer->replica, .incarnation = deps_.env.random.Next()},
+        storage_id, {.replica = offer->replica, .incarnation = deps_.env.random.Next()},
         {.term = copied->position.term, .vote = {}, .commit = copied->position.lsn},
         copied->position, copied->conf_state);
   }
@@ -93,16 +93,16 @@ Status MetaCopier::ReplaceMeta(ReplicaId leader) {
 Status MetaCopier::TryReplaceMeta(ReplicaId leader) {
   const log::Member stored =
       QUORATE_TRY(deps_.stores.logs->FindMember(deps_.records.StoredAs(kMetaPartition)));
-  const PartitionId number = deps_.records.NumberOfNextCopy(kMetaPartition);
+  const StorageId storage_id = deps_.records.StorageIdOfNextCopy(kMetaPartition);
   // Of a start that was cut off before its switch: no record refers to it.
-  static_cast<void>(deps_.stores.logs->Destroy(number));
-  CopiedState copied =
-      QUORATE_TRY(CopyState({.partition = kMetaPartition, .number = number, .from = NodeOf(leader)},
-                            deps_.env, deps_.stores, deps_.data, deps_.links));
+  static_cast<void>(deps_.stores.logs->Destroy(storage_id));
+  CopiedState copied = QUORATE_TRY(
+      CopyState({.partition = kMetaPartition, .storage_id = storage_id, .from = NodeOf(leader)},
+                deps_.env, deps_.stores, deps_.data, deps_.links));
   deps_.env.logger.Info("directory copied",
                         {{"from", NodeOf(leader).value}, {"lsn", copied.position.lsn.value}});
   return SwitchReplica({.partition = kMetaPartition,
-                        .number = number,
+                        .storage_id = storage_id,
                         .replica = stored.identity.replica,
                         .state = std::move(copied)},
                        *deps_.stores.logs, deps_.records, deps_.env.random);

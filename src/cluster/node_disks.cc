@@ -40,8 +40,8 @@ Status Node::Impl::OpenStore() {
   auto stores = std::make_shared<NodeStores>();
   stores->files = files_;
   stores->store = log::WatchMembers(TimeStore(std::move(opened.store), disk_times_),
-                                    [changes = replica_changes_](PartitionId number) {
-                                      changes->Add(LocalRecords::PartitionOf(number));
+                                    [changes = replica_changes_](StorageId storage_id) {
+                                      changes->Add(PartitionOf(storage_id));
                                     });
   stores->states = std::make_unique<kv::GroupWriter>(*stores->store, env_.storage.NewStrand());
   stores->logs = std::make_unique<log::LogStore>(*stores->store, env_.log.NewStrand(),

@@ -131,8 +131,10 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
         std::make_unique<log::LogStore>(*stores->store, world_.storage.NewStrand(),
                                         log::LogStoreOptions{}, world_.logger, world_.metrics);
     auto [opened, opening] = World::Promise<Result<std::shared_ptr<Partition>>>();
-    Partition::Open({.id = kMetaPartition, .log_mode = GetParam()}, world_.env(), stores,
-                    std::move(opened));
+    Partition::Open({.id = kMetaPartition,
+                     .storage_id = FirstStorageId(kMetaPartition),
+                     .log_mode = GetParam()},
+                    world_.env(), stores, std::move(opened));
     std::shared_ptr<Partition> meta = opening.get().value();
     {
       const auto strand = world_.storage.NewStrand();

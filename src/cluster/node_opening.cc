@@ -192,8 +192,8 @@ Status Node::Impl::OpenIdentity() {
 }
 
 Status Node::Impl::OpenMeta() {
-  const PartitionId number = records_->StoredAs(kMetaPartition);
-  const Result<log::Member> stored = stores_->logs->FindMember(number);
+  const StorageId storage_id = records_->StoredAs(kMetaPartition);
+  const Result<log::Member> stored = stores_->logs->FindMember(storage_id);
   if (!stored && stored.error().code() != Code::kNotFound) {
     return stored.error();
   }
@@ -248,7 +248,7 @@ Status Node::Impl::OpenVersion() {
 Status Node::Impl::StartMeta() {
   Result<std::shared_ptr<Partition>> opened = OpenPartition(
       {.id = kMetaPartition,
-       .stored_as = records_->StoredAs(kMetaPartition),
+       .storage_id = records_->StoredAs(kMetaPartition),
        .log_mode = options_.log_mode,
        .transactions = {.window = options_.transactions.window,
                         .log_bytes_kept = kMetaLogFactor * options_.transactions.log_bytes_kept,
@@ -321,7 +321,7 @@ Status Node::Impl::OpenRepositories() {
         return others_ != nullptr && others_->services().provisioner().ExpectsRelativesOf(id);
       }});
   sweep_ = std::make_unique<LeftoverSweep>(
-      env_.files, [this](PartitionId id) { return data_->partition(id); },
+      env_.files, [this](StorageId id) { return data_->partition(id); },
       QUORATE_TRY(data_->PartitionDirectories()));
   released_packs_ = std::make_unique<ReleasedPacks>(ReleasedPacks::Deps{.env = env_,
                                                                         .data = *data_,
@@ -346,9 +346,9 @@ Status Node::Impl::OpenRepositories() {
               },
           .newest_hook = [this] { return access_.NewestHookTime(); },
           .on_opening =
-              [this](PartitionId id) {
-                sweep_->LeaveAlone(id);
-                replica_changes_->Add(id);
+              [this](StorageId storage_id) {
+                sweep_->LeaveAlone(storage_id);
+                replica_changes_->Add(PartitionOf(storage_id));
               },
           .on_leaving = [this](PartitionId id) { released_packs_->NoteLeaving(id); },
           .on_replaced = [this] { MarkVolumes(); },
@@ -365,9 +365,10 @@ Status Node::Impl::OpenRepositories() {
                 others_->services().notices().BootstrapOnPeers(name, record, std::move(done));
               },
           .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); },
-          .on_finding = [this](
-                            PartitionId number, Finding finding,
-                            std::string_view reason) { scrubber_->Note(number, finding, reason); }},
+          .on_finding =
+              [this](StorageId storage_id, Finding finding, std::string_view reason) {
+                scrubber_->Note(storage_id, finding, reason);
+              }},
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
   quotas_ = std::make_unique<Quotas>(
       Quotas::Deps{.env = env_,
@@ -459,23 +460,23 @@ Status Node::Impl::OpenRepositories() {
   return Ok();
 }
 
-// Removes data under numbers that are not in use: copies that were cut off, and what they replaced.
+// Removes data under storage ids that are not in use: copies that were cut off, and what they replaced.
 Status Node::Impl::DropLeftovers() {
-  std::set<PartitionId> numbers;
-  for (const PartitionId number : QUORATE_TRY(stores_->logs->Partitions())) {
-    numbers.insert(number);
+  std::set<StorageId> storage_ids;
+  for (const StorageId storage_id : QUORATE_TRY(stores_->logs->StorageIds())) {
+    storage_ids.insert(storage_id);
   }
-  for (const PartitionId number : QUORATE_TRY(data_->PartitionDirectories())) {
-    numbers.insert(number);
+  for (const StorageId storage_id : QUORATE_TRY(data_->PartitionDirectories())) {
+    storage_ids.insert(storage_id);
   }
-  for (const PartitionId damaged : records_->SetAside()) {
-    numbers.erase(damaged);  // ReplicaRepair deletes them.
+  for (const StorageId damaged : records_->SetAside()) {
+    storage_ids.erase(damaged);  // ReplicaRepair deletes them.
   }
-  for (const PartitionId number : numbers) {
-    const PartitionId partition = LocalRecords::PartitionOf(number);
-    if (number != records_->StoredAs(partition)) {
+  for (const StorageId storage_id : storage_ids) {
+    const PartitionId partition = PartitionOf(storage_id);
+    if (storage_id != records_->StoredAs(partition)) {
       env_.logger.Info("unfinished copy removed", {{"partition", partition.value}});
-      QUORATE_TRY(repositories_->DestroyData(number));
+      QUORATE_TRY(repositories_->DestroyData(storage_id));
     }
   }
   return Ok();
@@ -486,12 +487,12 @@ Status Node::Impl::DropLeftovers() {
 Status Node::Impl::DropStrays() {
   strays_dropped_ = true;
   std::set<PartitionId> stray;
-  const auto add = [&](PartitionId number) {
-    if (!records_->FindUnchosen(number)) {
-      stray.insert(LocalRecords::PartitionOf(number));
+  const auto add = [&](StorageId storage_id) {
+    if (!records_->FindUnchosen(storage_id)) {
+      stray.insert(PartitionOf(storage_id));
     }
   };
-  std::ranges::for_each(QUORATE_TRY(stores_->logs->Partitions()), add);
+  std::ranges::for_each(QUORATE_TRY(stores_->logs->StorageIds()), add);
   std::ranges::for_each(QUORATE_TRY(data_->PartitionDirectories()), add);
   // After that: a replica has data only when the catalog names its partition.
   std::set<PartitionId> known = {kMetaPartition};

@@ -100,11 +100,11 @@ PartitionDescription Node::Impl::DescribeOpen(const Partition& partition) const 
 }
 
 Result<PartitionDescription> Node::Impl::DescribeClosed(PartitionId partition) const {
-  const PartitionId number = records_->StoredAs(partition);
-  const log::Member stored = QUORATE_TRY(stores_->logs->FindMember(number));
+  const StorageId storage_id = records_->StoredAs(partition);
+  const log::Member stored = QUORATE_TRY(stores_->logs->FindMember(storage_id));
   const auto conf = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
   const ReplicaId own = stored.identity.replica;
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number, *stores_->store));
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id, *stores_->store));
   // A group without open replicas sleeps, and has no leader. The one that led last shows where it was.
   const bool alone = conf.voters == std::vector<ReplicaId>{own};
   const NodeId last = NodeOf(registry_.LastLeader(partition));

@@ -17,7 +17,7 @@ namespace {
 
 void WarnOfSetAside(const StoppedData& data, Reporter& reporter) {
   for (const StoppedData::SetAside& one : data.set_aside()) {
-    const auto used = data.FindReplica(cluster::LocalRecords::PartitionOf(one.replica.number));
+    const auto used = data.FindReplica(PartitionOf(one.replica.storage_id));
     if (!used || used->folder != one.replica.folder) {
       reporter.OnWarning(fmt::format(
           "{} is not exported; see {}, or add --set-aside",
@@ -32,7 +32,7 @@ void WarnOfSetAside(const StoppedData& data, Reporter& reporter) {
 std::vector<NamedPartition> NameSetAside(const StoppedData& data, const StoredNames& names) {
   std::map<PartitionId, std::string> present;
   for (const StoppedData::SetAside& one : data.set_aside()) {
-    present.try_emplace(cluster::LocalRecords::PartitionOf(one.replica.number));
+    present.try_emplace(PartitionOf(one.replica.storage_id));
   }
   // A damaged catalog costs only names.
   static_cast<void>(names.ForEach([&present](const NamedPartition& named) {
@@ -43,7 +43,7 @@ std::vector<NamedPartition> NameSetAside(const StoppedData& data, const StoredNa
   std::vector<NamedPartition> all;
   all.reserve(data.set_aside().size());
   for (const StoppedData::SetAside& one : data.set_aside()) {
-    const PartitionId partition = cluster::LocalRecords::PartitionOf(one.replica.number);
+    const PartitionId partition = PartitionOf(one.replica.storage_id);
     const std::string name = one.name.value_or(one.replica.has_records ? present[partition] : "");
     all.push_back(
         {.name = git::CheckRepositoryName(name) ? name : fmt::format("unnamed-{}", partition.value),

@@ -457,16 +457,16 @@ TEST_F(NodeExportTest, EachKindOfFormerReplicaGivesItsLfsFiles) {
   expects_warnings_ = true;
   const git::ObjectId tip = Push(*repository_, "first");
   const std::string file = objects::NameInGitLfs(Upload("file"));
-  const PartitionId number = repository_->partition();
+  const StorageId storage_id = FirstStorageId(repository_->partition());
   const std::string kept = CopyData();
   const std::string unchosen = CopyData();
   const std::string unknown = CopyData();
   for (const std::string& data : {kept, unchosen}) {
     kv::WriteBatch batch;
-    cluster::LocalRecords::PutSetAside(number, batch);
-    cluster::LocalRecords::PutNumber(number, cluster::LocalRecords::NextNumber(number), batch);
+    cluster::LocalRecords::PutSetAside(storage_id, batch);
+    cluster::LocalRecords::PutStorageId(repository_->partition(), NextStorageId(storage_id), batch);
     if (data == unchosen) {
-      cluster::LocalRecords::PutUnchosen(number, "old", batch);
+      cluster::LocalRecords::PutUnchosen(storage_id, "old", batch);
     }
     WriteStore(data, std::move(batch));
   }

@@ -87,7 +87,7 @@ class ReplicaExport {
         data_(data),
         env_(env),
         folder_(replica.folder),
-        state_(replica.has_records ? data.ReadState(replica.number)
+        state_(replica.has_records ? data.ReadState(replica.storage_id)
                                    : Error(Code::kCorruption, "the store has no records of it")),
         tail_(state_ ? txn::ReadStoredTail(*state_, data.logs()) : txn::StoredTail()),
         purges_(names.FindPurges(named.partition)) {}
@@ -312,7 +312,7 @@ class ReplicaExport {
 
 bool IsDeleted(const NamedPartition& named, const StoppedData& data) {
   const auto replica = data.FindReplica(named.partition);
-  return replica ? HasKey(data.ReadState(replica->number), cluster::kRemovedKey)
+  return replica ? HasKey(data.ReadState(replica->storage_id), cluster::kRemovedKey)
                  : named.ends_in_tail;
 }
 

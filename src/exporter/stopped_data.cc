@@ -146,39 +146,40 @@ void StoppedData::CompareVolumes(Reporter& reporter) {
 }
 
 void StoppedData::ListNumbers(Reporter& reporter) {
-  const auto add = [&](const Result<std::vector<PartitionId>>& listed) {
+  const auto add = [&](const Result<std::vector<StorageId>>& listed) {
     if (listed) {
-      numbers_.insert(numbers_.end(), listed->begin(), listed->end());
+      storage_ids_.insert(storage_ids_.end(), listed->begin(), listed->end());
     } else if (listed.error().code() != Code::kNotFound) {
       reporter.OnDamage("the replicas cannot be listed: " + listed.error().message());
     }
   };
   add(directory_->PartitionDirectories());
   if (logs_ != nullptr) {
-    add(logs_->Partitions());
+    add(logs_->StorageIds());
   }
   if (records_ != nullptr) {
     set_aside_ = records_->SetAside();
-    for (const auto& [number, name] : records_->Unchosen()) {
-      std::erase(numbers_, number);
+    for (const auto& [storage_id, name] : records_->Unchosen()) {
+      std::erase(storage_ids_, storage_id);
     }
   }
-  std::ranges::sort(numbers_, {}, [](PartitionId number) {
-    return std::pair(LocalRecords::PartitionOf(number), number);
+  std::ranges::sort(storage_ids_, {}, [](StorageId storage_id) {
+    return std::pair(PartitionOf(storage_id), storage_id);
   });
 }
 
 void StoppedData::ListSetAside(Reporter& reporter) {
   const std::string top = directory_->partitions() + "/";
-  for (const PartitionId number : set_aside_) {
+  for (const StorageId storage_id : set_aside_) {
     // The first start after a recovery renames the folder, unless it is a mount.
-    const std::optional<std::string> name = records_->FindUnchosen(number);
-    const bool is_renamed = name && files_.Exists(directory_->unchosen(number));
-    const std::string folder = is_renamed ? directory_->unchosen(number) : FolderOf(number);
-    if (LocalRecords::PartitionOf(number) != kMetaPartition) {
-      former_.push_back({.replica = {.number = number, .is_set_aside = true, .folder = folder},
-                         .place = folder.substr(top.size()),
-                         .name = name});
+    const std::optional<std::string> name = records_->FindUnchosen(storage_id);
+    const bool is_renamed = name && files_.Exists(directory_->unchosen(storage_id));
+    const std::string folder = is_renamed ? directory_->unchosen(storage_id) : FolderOf(storage_id);
+    if (PartitionOf(storage_id) != kMetaPartition) {
+      former_.push_back(
+          {.replica = {.storage_id = storage_id, .is_set_aside = true, .folder = folder},
+           .place = folder.substr(top.size()),
+           .name = name});
     }
   }
   const auto list = [&](const std::string& folder) {
@@ -204,8 +205,8 @@ void StoppedData::ListSetAside(Reporter& reporter) {
 
 void StoppedData::AddUnrecorded(const std::string& place, std::string_view number) {
   const std::optional<std::uint64_t> parsed = archive::ParseNumber<std::uint64_t>(number);
-  if (parsed && LocalRecords::PartitionOf(PartitionId{*parsed}) != kMetaPartition) {
-    former_.push_back({.replica = {.number = PartitionId{*parsed},
+  if (parsed && PartitionOf(StorageId{*parsed}) != kMetaPartition) {
+    former_.push_back({.replica = {.storage_id = StorageId{*parsed},
                                    .is_set_aside = true,
                                    .folder = directory_->partitions() + "/" + place,
                                    .has_records = false},
@@ -215,9 +216,9 @@ void StoppedData::AddUnrecorded(const std::string& place, std::string_view numbe
 
 std::vector<std::string> StoppedData::ListFolders() const {
   std::vector<std::string> folders = {path_, directory_->database(), directory_->partitions()};
-  for (const PartitionId number : numbers_) {
-    if (std::error_code unknown; std::filesystem::is_symlink(FolderOf(number), unknown)) {
-      folders.push_back(FolderOf(number));
+  for (const StorageId storage_id : storage_ids_) {
+    if (std::error_code unknown; std::filesystem::is_symlink(FolderOf(storage_id), unknown)) {
+      folders.push_back(FolderOf(storage_id));
     }
   }
   for (const SetAside& one : former_) {
@@ -228,13 +229,13 @@ std::vector<std::string> StoppedData::ListFolders() const {
   return folders;
 }
 
-std::string StoppedData::FolderOf(PartitionId number) const {
-  return directory_->partition(number);
+std::string StoppedData::FolderOf(StorageId storage_id) const {
+  return directory_->partition(storage_id);
 }
 
 std::vector<PartitionId> StoppedData::ListPartitions() const {
   std::vector<PartitionId> partitions;
-  std::ranges::transform(numbers_, std::back_inserter(partitions), LocalRecords::PartitionOf);
+  std::ranges::transform(storage_ids_, std::back_inserter(partitions), PartitionOf);
   partitions.erase(std::unique(partitions.begin(), partitions.end()), partitions.end());
   return partitions;
 }
@@ -242,33 +243,33 @@ std::vector<PartitionId> StoppedData::ListPartitions() const {
 std::optional<StoppedData::Replica> StoppedData::FindReplica(PartitionId partition) const {
   if (records_ != nullptr) {
     // A member that waits for its first copy has a log that ends at 0.
-    const PartitionId number = records_->StoredAs(partition);
-    const Result<Position> begin = logs_->FindTruncated(number);
-    if (cluster::MayHaveReplica(*logs_, number) && (!begin || begin->lsn != Lsn{})) {
-      return Replica{.number = number, .folder = FolderOf(number)};
+    const StorageId storage_id = records_->StoredAs(partition);
+    const Result<Position> begin = logs_->FindTruncated(storage_id);
+    if (cluster::MayHaveReplica(*logs_, storage_id) && (!begin || begin->lsn != Lsn{})) {
+      return Replica{.storage_id = storage_id, .folder = FolderOf(storage_id)};
     }
   }
   // The last one is the newest. If the store is intact, others than those set aside are leftovers.
-  auto at = std::ranges::upper_bound(numbers_, partition, {}, LocalRecords::PartitionOf);
-  while (at != numbers_.begin() && LocalRecords::PartitionOf(*--at) == partition) {
+  auto at = std::ranges::upper_bound(storage_ids_, partition, {}, PartitionOf);
+  while (at != storage_ids_.begin() && PartitionOf(*--at) == partition) {
     const bool is_set_aside = std::ranges::binary_search(set_aside_, *at);
     if (is_set_aside || records_ == nullptr || has_lost_writes_) {
-      return Replica{.number = *at, .is_set_aside = is_set_aside, .folder = FolderOf(*at)};
+      return Replica{.storage_id = *at, .is_set_aside = is_set_aside, .folder = FolderOf(*at)};
     }
   }
   return std::nullopt;
 }
 
-Result<txn::Snapshot> StoppedData::ReadState(PartitionId number) const {
+Result<txn::Snapshot> StoppedData::ReadState(StorageId storage_id) const {
   if (store_ == nullptr) {
     return Error(Code::kCorruption, "the store cannot be opened");
   }
-  return txn::Snapshot::Take(number, *store_);
+  return txn::Snapshot::Take(storage_id, *store_);
 }
 
 bool StoppedData::IsFenced(const txn::Snapshot& state) const {
   const Result<bool> fenced =
-      records_ == nullptr ? false : records_->IsFenced(state.partition(), state.lsn());
+      records_ == nullptr ? false : records_->IsFenced(state.storage_id(), state.lsn());
   return fenced && *fenced;
 }
 

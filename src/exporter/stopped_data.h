@@ -45,11 +45,10 @@ class StoppedData {
   // The partitions of which the node has a log or a folder, ascending.
   std::vector<PartitionId> ListPartitions() const;
   struct Replica {
-    PartitionId number;
+    StorageId storage_id;
     bool is_set_aside = false;  // The node was waiting for a copy that replaces it.
     std::string folder{};
-    bool has_records =
-        true;  // Otherwise the store has none, or those of other data under this number.
+    bool has_records = true;  // Otherwise the store has none, or those of other data under this id.
   };
   std::optional<Replica> FindReplica(PartitionId partition) const;
   // All former replicas of repositories, including those that FindReplica() returns.
@@ -59,7 +58,7 @@ class StoppedData {
     std::optional<std::string> name{};  // If a recovery did not choose it. Empty: unknown.
   };
   const std::vector<SetAside>& set_aside() const { return former_; }
-  Result<txn::Snapshot> ReadState(PartitionId number) const;
+  Result<txn::Snapshot> ReadState(StorageId storage_id) const;
   // REQUIRES for both: ReadState() has succeeded.
   const log::LogStore& logs() const { return *logs_; }
   bool IsFenced(const txn::Snapshot& state) const;
@@ -77,7 +76,7 @@ class StoppedData {
   void ListNumbers(Reporter& reporter);
   void ListSetAside(Reporter& reporter);
   void AddUnrecorded(const std::string& place, std::string_view number);
-  std::string FolderOf(PartitionId number) const;
+  std::string FolderOf(StorageId storage_id) const;
 
   env::PosixClock clock_;
   env::SpdlogLogger logger_{clock_, {.level = env::Severity::kError, .json = false}};
@@ -90,8 +89,8 @@ class StoppedData {
   std::unique_ptr<kv::RocksDbStore> store_;
   std::unique_ptr<log::LogStore> logs_;
   std::unique_ptr<cluster::LocalRecords> records_;
-  std::vector<PartitionId> numbers_;    // By partition, then ascending.
-  std::vector<PartitionId> set_aside_;  // Ascending.
+  std::vector<StorageId> storage_ids_;  // By partition, then ascending.
+  std::vector<StorageId> set_aside_;    // Ascending.
   std::vector<SetAside> former_;
   std::string cluster_;
   NodeId node_{};

@@ -19,7 +19,7 @@ namespace {
 
 Result<txn::Snapshot> ReadCatalogState(const StoppedData& data) {
   const auto replica = data.FindReplica(kMetaPartition);
-  return data.ReadState(replica ? replica->number : kMetaPartition);
+  return data.ReadState(replica ? replica->storage_id : FirstStorageId(kMetaPartition));
 }
 
 std::string SpareNameOf(PartitionId partition) {

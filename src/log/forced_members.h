@@ -14,10 +14,10 @@ namespace quorate::log {
 // is to have, and `applied` the last
 // entry that its state machine has. Entries after that count as not committed yet. REQUIRES: the
 // replica is not open.
-void ForceMembers(PartitionId partition, const StoredLog& stored, Lsn applied,
+void ForceMembers(StorageId storage_id, const StoredLog& stored, Lsn applied,
                   const std::string& conf_state, kv::WriteBatch& batch);
 
 // Adds to `batch` what deletes the entries after `last`. REQUIRES: the replica is not open, and has applied none of them.
-void ForceEnd(PartitionId partition, Lsn last, kv::WriteBatch& batch);
+void ForceEnd(StorageId storage_id, Lsn last, kv::WriteBatch& batch);
 
 }  // namespace quorate::log

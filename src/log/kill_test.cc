@@ -37,12 +37,12 @@ void RunAndKill(const std::string& folder, int lines_min, Acknowledged& acknowle
   }
   ::close(ends[1]);
   std::FILE* const pipe = ::fdopen(ends[0], "r");
-  unsigned long partition = 0;
+  unsigned long storage_id = 0;
   unsigned long lsn = 0;
   int lines = 0;
-  while (std::fscanf(pipe, "%lu %lu", &partition, &lsn) == 2) {
-    EXPECT_TRUE(!acknowledged.contains(partition) || lsn > acknowledged[partition]);
-    acknowledged[partition] = lsn;
+  while (std::fscanf(pipe, "%lu %lu", &storage_id, &lsn) == 2) {
+    EXPECT_TRUE(!acknowledged.contains(storage_id) || lsn > acknowledged[storage_id]);
+    acknowledged[storage_id] = lsn;
     if (++lines == lines_min) {
       ::kill(child, SIGKILL);  // What it wrote into the pipe until then is read too.
     }
@@ -60,14 +60,14 @@ void Check(const std::string& folder, const Acknowledged& acknowledged) {
   const auto disk = kv::RocksDbStore::Open(folder, {}, logger).value();
   const LogStore store(*disk, env.NewStrand(), {}, logger, metrics);
   for (const auto& [id, newest] : acknowledged) {
-    const PartitionId partition{id};
-    const StoredLog stored = store.Load(partition).value();
+    const StorageId storage_id{id};
+    const StoredLog stored = store.Load(storage_id).value();
     EXPECT_GE(stored.last.value, newest) << "partition " << id;
     const auto entries =
-        store.Read(partition, Lsn{6}, stored.last.Next(), std::size_t{1} << 40).value();
+        store.Read(storage_id, Lsn{6}, stored.last.Next(), std::size_t{1} << 40).value();
     EXPECT_EQ(entries.size(), stored.last.value - 5);
     for (const consensus::Entry& entry : entries) {
-      ASSERT_EQ(entry.data, KillPayload(partition, entry.lsn));
+      ASSERT_EQ(entry.data, KillPayload(storage_id, entry.lsn));
     }
   }
 }

@@ -11,23 +11,23 @@
 namespace quorate::log {
 namespace {
 
-Status CheckAlone(PartitionId partition, const StoredLog& stored) {
+Status CheckAlone(StorageId storage_id, const StoredLog& stored) {
   const auto conf = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
   const auto other = [self = stored.identity.replica](ReplicaId id) { return id != self; };
   if (std::ranges::any_of(conf.voters, other) || std::ranges::any_of(conf.learners, other) ||
       std::ranges::any_of(conf.voters_outgoing, other)) {
     return Error(Code::kInvalidArgument,
                  fmt::format("partition {} has other replicas, which need log.mode = \"raft\": {}",
-                             partition.value, conf.ToString()));
+                             PartitionOf(storage_id).value, conf.ToString()));
   }
   return Ok();
 }
 
 }  // namespace
 
-LocalLog::LocalLog(PartitionId partition, env::Strand& strand, LogStore& store,
+LocalLog::LocalLog(StorageId storage_id, env::Strand& strand, LogStore& store,
                    LocalLogOptions options)
-    : partition_(partition),
+    : storage_id_(storage_id),
       strand_(strand),
       store_(store),
       options_(options),
@@ -49,8 +49,8 @@ Callback<> LocalLog::Bound(Method method) {
 Status LocalLog::Start(StateMachine& machine, const StoredLog& stored, Position applied) {
   strand_.AssertCurrent();
   QUORATE_CHECK(state_ == State::kNew);
-  QUORATE_TRY(CheckAlone(partition_, stored));
-  QUORATE_TRY(store_.CheckContinues(partition_, stored, applied));
+  QUORATE_TRY(CheckAlone(storage_id_, stored));
+  QUORATE_TRY(store_.CheckContinues(storage_id_, stored, applied));
 
   machine_ = &machine;
   state_ = State::kRecovering;
@@ -108,7 +108,7 @@ void LocalLog::Flush() {
   if (gathered_.empty()) {
     return;  // Fenced and stopped meanwhile.
   }
-  PersistRequest request{.partition = partition_, .entries = gathered_};
+  PersistRequest request{.storage_id = storage_id_, .entries = gathered_};
   if (gathered_.front().lsn == no_op_) {
     request.hard_state = {.term = term_, .vote = replica_, .commit = Lsn{no_op_.value - 1}};
   }
@@ -161,7 +161,7 @@ void LocalLog::DeliverStored() {
     return;
   }
   Result<Entries> entries =
-      store_.Read(partition_, delivered_.Next(), no_op_, options_.delivery_bytes_max);
+      store_.Read(storage_id_, delivered_.Next(), no_op_, options_.delivery_bytes_max);
   if (!entries) {
     Fence(std::move(entries).error().Wrap("read stored entries"));
     return;
@@ -217,7 +217,7 @@ std::optional<Lsn> LocalLog::DeliverKnown(Position /*answered*/) {
 // configuration that is older than the log.
 void LocalLog::SaveConfState() {
   if (applied_ > conf_saved_) {
-    store_.SaveConfState(partition_, {.term = term_, .vote = replica_, .commit = applied_},
+    store_.SaveConfState(storage_id_, {.term = term_, .vote = replica_, .commit = applied_},
                          conf_state_, applied_);
     conf_saved_ = applied_;
   }
@@ -233,12 +233,12 @@ void LocalLog::Compact(Lsn lsn) {
   if (lsn <= truncated_) {
     return;
   }
-  const Result<Term> term = store_.TermAt(partition_, lsn);
+  const Result<Term> term = store_.TermAt(storage_id_, lsn);
   if (!term) {
     return;  // A damaged entry that is applied does no harm. The next call cuts at another entry.
   }
   truncated_ = lsn;
-  store_.TruncatePrefix(partition_, {.lsn = lsn, .term = *term});
+  store_.TruncatePrefix(storage_id_, {.lsn = lsn, .term = *term});
 }
 
 // There is no other replica that could lead.
@@ -303,7 +303,7 @@ void LocalLog::FinishStopIfIdle() {
   }
   // Earlier unsynced requests have no completion. An empty request completes after them, so that
   // the partition is not opened again before they are written.
-  store_.Persist({.partition = partition_, .must_sync = false}, strand_, std::move(stopped_));
+  store_.Persist({.storage_id = storage_id_, .must_sync = false}, strand_, std::move(stopped_));
 }
 
 }  // namespace quorate::log

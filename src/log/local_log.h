@@ -38,7 +38,7 @@ class LocalLog final : public LogManager {
  public:
   // `strand` and `store` outlive it. Make every call on `strand`. REQUIRES: the partition was
   // bootstrapped with this replica as its only member.
-  LocalLog(PartitionId partition, env::Strand& strand, LogStore& store, LocalLogOptions options);
+  LocalLog(StorageId storage_id, env::Strand& strand, LogStore& store, LocalLogOptions options);
   ~LocalLog() override;
 
   LocalLog(const LocalLog&) = delete;
@@ -75,7 +75,7 @@ class LocalLog final : public LogManager {
 
   enum class State : std::uint8_t { kNew, kRecovering, kLeading, kStopping, kStopped, kFenced };
 
-  const PartitionId partition_;
+  const StorageId storage_id_;
   env::Strand& strand_;
   LogStore& store_;
   const LocalLogOptions options_;

@@ -15,12 +15,12 @@ namespace {
 
 using Calls = std::vector<std::string>;
 
-constexpr PartitionId kPartition{7};
+constexpr StorageId kStorageId{7};
 constexpr Identity kIdentity{.replica = ReplicaId{1}, .incarnation = 99};
 
 class LocalLogTest : public ::testing::Test {
  protected:
-  LocalLogTest() { EXPECT_TRUE(world_.store().Bootstrap(kPartition, kIdentity, ConfOf({1}))); }
+  LocalLogTest() { EXPECT_TRUE(world_.store().Bootstrap(kStorageId, kIdentity, ConfOf({1}))); }
 
   static std::string ConfOf(const std::vector<std::uint64_t>& voters) {
     consensus::ConfState conf;
@@ -33,12 +33,12 @@ class LocalLogTest : public ::testing::Test {
   // A fresh state machine over the stored log, as after a restart.
   Status Open(Position applied = kBootstrapPosition, LocalLogOptions options = {},
               bool apply_at_once = true) {
-    log_ = std::make_unique<LocalLog>(kPartition, *strand_, world_.store(), options);
+    log_ = std::make_unique<LocalLog>(kStorageId, *strand_, world_.store(), options);
     machine_ = RecordingMachine();
     machine_.manager = log_.get();
     machine_.apply_at_once = apply_at_once;
     Status started;
-    const StoredLog stored = world_.store().Load(kPartition).value();
+    const StoredLog stored = world_.store().Load(kStorageId).value();
     world_.Run(*strand_, [&] { started = log_->Start(machine_, stored, applied); });
     return started;
   }
@@ -159,8 +159,8 @@ TEST_F(LocalLogTest, CompactDropsThePrefixUpToWhatIsApplied) {
   Append({"a", "b", "c"});
   world_.Run(*strand_, [&] { log_->Compact(Lsn{8}); });
   EXPECT_EQ(StatusNow().first, Lsn{9});
-  EXPECT_EQ(world_.store().Load(kPartition)->truncated, (Position{Lsn{8}, Term{2}}));
-  EXPECT_EQ(world_.store().Read(kPartition, Lsn{8}, Lsn{9}, 1).error().code(), Code::kNotFound);
+  EXPECT_EQ(world_.store().Load(kStorageId)->truncated, (Position{Lsn{8}, Term{2}}));
+  EXPECT_EQ(world_.store().Read(kStorageId, Lsn{8}, Lsn{9}, 1).error().code(), Code::kNotFound);
 
   world_.Run(*strand_, [&] { log_->Compact(Lsn{100}); });
   EXPECT_EQ(StatusNow().first, Lsn{10});
@@ -178,7 +178,7 @@ TEST_F(LocalLogTest, TheStoredConfigurationIsNeverOlderThanTheLog) {
   world_.Run(*strand_, [&] { log_->Compact(Lsn{8}); });
   ASSERT_EQ(world_.disk().unsynced(), 1U) << "both are in one batch, or the test needs a loop";
 
-  const StoredLog stored = world_.store().Load(kPartition).value();
+  const StoredLog stored = world_.store().Load(kStorageId).value();
   EXPECT_EQ(stored.truncated.lsn, Lsn{8});
   EXPECT_EQ(stored.conf_state_lsn, Lsn{9});
   EXPECT_EQ(stored.conf_state, ConfOf({1}));
@@ -186,7 +186,7 @@ TEST_F(LocalLogTest, TheStoredConfigurationIsNeverOlderThanTheLog) {
 }
 
 TEST_F(LocalLogTest, RefusesAGroupWithOtherMembers) {
-  constexpr PartitionId kShared{8};
+  constexpr StorageId kShared{8};
   ASSERT_TRUE(world_.store().Bootstrap(kShared, kIdentity, ConfOf({1, 2})));
   LocalLog log(kShared, *strand_, world_.store(), {});
   const StoredLog stored = world_.store().Load(kShared).value();
@@ -220,7 +220,7 @@ TEST_F(LocalLogTest, StopWaitsForUnsyncedRecords) {
   world_.writer().Open();
   world_.env().RunUntilIdle();
   EXPECT_TRUE(stopped);
-  EXPECT_EQ(world_.store().Load(kPartition)->truncated.lsn, Lsn{7});
+  EXPECT_EQ(world_.store().Load(kStorageId)->truncated.lsn, Lsn{7});
 }
 
 TEST_F(LocalLogTest, StopInTheMiddleOfRecoveryDeliversNoMore) {
@@ -236,9 +236,9 @@ TEST_F(LocalLogTest, StopInTheMiddleOfRecoveryDeliversNoMore) {
 }
 
 TEST_F(LocalLogTest, StopRightAfterStartStillStops) {
-  LocalLog log(kPartition, *strand_, world_.store(), {});
+  LocalLog log(kStorageId, *strand_, world_.store(), {});
   bool stopped = false;
-  const StoredLog stored = world_.store().Load(kPartition).value();
+  const StoredLog stored = world_.store().Load(kStorageId).value();
   world_.Run(*strand_, [&] {
     EXPECT_TRUE(log.Start(machine_, stored, kBootstrapPosition));
     log.Stop([&] { stopped = true; });

@@ -48,7 +48,7 @@ void Decode(unsigned kind, std::string_view key, std::string_view value) {
       QUORATE_CHECK(EncodeTombstone(key, *replica) == value);
     }
   } else if (const auto parsed = ParseRecordKey(key)) {
-    QUORATE_CHECK(RecordKey(parsed->partition, static_cast<RecordKind>(parsed->kind)) == key);
+    QUORATE_CHECK(RecordKey(parsed->storage_id, static_cast<RecordKind>(parsed->kind)) == key);
   }
 }
 

@@ -18,16 +18,16 @@ using internal::RecordKey;
 using internal::RecordKind;
 using kv::Family;
 
-void PutHardState(PartitionId partition, const consensus::HardState& hard_state,
+void PutHardState(StorageId storage_id, const consensus::HardState& hard_state,
                   kv::WriteBatch& batch) {
-  std::string key = RecordKey(partition, RecordKind::kHardState);
+  std::string key = RecordKey(storage_id, RecordKind::kHardState);
   std::string value = internal::EncodeHardState(key, hard_state);
   batch.Put(Family::kRaft, std::move(key), std::move(value));
 }
 
-void PutConfState(PartitionId partition, Lsn lsn, std::string_view conf_state,
+void PutConfState(StorageId storage_id, Lsn lsn, std::string_view conf_state,
                   kv::WriteBatch& batch) {
-  std::string key = RecordKey(partition, RecordKind::kConfState);
+  std::string key = RecordKey(storage_id, RecordKind::kConfState);
   std::string value = internal::EncodeConfState(key, lsn, conf_state);
   batch.Put(Family::kRaft, std::move(key), std::move(value));
 }
@@ -37,9 +37,9 @@ consensus::HardState StateAt(Position start) {
   return {.term = start.term, .vote = {}, .commit = start.lsn};
 }
 
-Error NotInLog(PartitionId partition, Lsn lsn) {
-  return Error(Code::kNotFound,
-               fmt::format("partition {}: no entry {} here", partition.value, lsn.value));
+Error NotInLog(StorageId storage_id, Lsn lsn) {
+  return Error(Code::kNotFound, fmt::format("partition {}: no entry {} here",
+                                            PartitionOf(storage_id).value, lsn.value));
 }
 
 }  // namespace
@@ -55,35 +55,36 @@ LogStore::~LogStore() {
   writer_->Close();
 }
 
-Status LogStore::Bootstrap(PartitionId partition, const Identity& identity,
+Status LogStore::Bootstrap(StorageId storage_id, const Identity& identity,
                            const std::string& conf_state) {
-  const std::optional<ReplicaId> tombstone = QUORATE_TRY(FindTombstone(partition));
+  const std::optional<ReplicaId> tombstone = QUORATE_TRY(FindTombstone(storage_id));
   if (tombstone) {
     return Error(Code::kAlreadyExists,
                  fmt::format("partition {} was here, as replica {}, and was removed",
-                             partition.value, tombstone->value));
+                             PartitionOf(storage_id).value, tombstone->value));
   }
-  return Create(partition, identity, StateAt(kBootstrapPosition), kBootstrapPosition, conf_state);
+  return Create(storage_id, identity, StateAt(kBootstrapPosition), kBootstrapPosition, conf_state);
 }
 
-Status LogStore::Join(PartitionId partition, const Identity& identity) {
-  const std::optional<ReplicaId> tombstone = QUORATE_TRY(FindTombstone(partition));
+Status LogStore::Join(StorageId storage_id, const Identity& identity) {
+  const std::optional<ReplicaId> tombstone = QUORATE_TRY(FindTombstone(storage_id));
   if (tombstone && *tombstone >= identity.replica) {
-    return Error(Code::kAlreadyExists,
-                 fmt::format("partition {}: replica {} is not newer than replica {}, which was "
-                             "removed here",
-                             partition.value, identity.replica.value, tombstone->value));
+    return Error(
+        Code::kAlreadyExists,
+        fmt::format("partition {}: replica {} is not newer than replica {}, which was "
+                    "removed here",
+                    PartitionOf(storage_id).value, identity.replica.value, tombstone->value));
   }
-  return Create(partition, identity, StateAt(Position{}), Position{}, "");
+  return Create(storage_id, identity, StateAt(Position{}), Position{}, "");
 }
 
-Status LogStore::Install(PartitionId partition, const Identity& identity,
+Status LogStore::Install(StorageId storage_id, const Identity& identity,
                          const consensus::HardState& hard_state, Position start,
                          const std::string& conf_state) {
-  return Create(partition, identity, hard_state, start, conf_state);
+  return Create(storage_id, identity, hard_state, start, conf_state);
 }
 
-Status LogStore::CopyEntries(PartitionId from, PartitionId to, Lsn lo, Lsn hi) {
+Status LogStore::CopyEntries(StorageId from, StorageId to, Lsn lo, Lsn hi) {
   constexpr std::size_t kBatchBytes = 8 << 20;
   while (lo < hi) {
     kv::WriteBatch batch;
@@ -99,131 +100,135 @@ Status LogStore::CopyEntries(PartitionId from, PartitionId to, Lsn lo, Lsn hi) {
 }
 
 // One call at a time for each partition. The write of a second one could replace a vote that the replica has given since.
-Status LogStore::Create(PartitionId partition, const Identity& identity,
+Status LogStore::Create(StorageId storage_id, const Identity& identity,
                         const consensus::HardState& hard_state, Position start,
                         const std::string& conf_state) {
   {
     const MutexLock lock(creating_mutex_);
-    while (!creating_.insert(partition).second) {
+    while (!creating_.insert(storage_id).second) {
       created_.Wait(creating_mutex_);
     }
   }
-  Status created = CreateIfAbsent(partition, identity, hard_state, start, conf_state);
+  Status created = CreateIfAbsent(storage_id, identity, hard_state, start, conf_state);
   const MutexLock lock(creating_mutex_);
-  creating_.erase(partition);
+  creating_.erase(storage_id);
   created_.NotifyAll();
   return created;
 }
 
-Status LogStore::CreateIfAbsent(PartitionId partition, const Identity& identity,
+Status LogStore::CreateIfAbsent(StorageId storage_id, const Identity& identity,
                                 const consensus::HardState& hard_state, Position start,
                                 const std::string& conf_state) {
-  std::string key = RecordKey(partition, RecordKind::kIdentity);
+  std::string key = RecordKey(storage_id, RecordKind::kIdentity);
   const std::optional<std::string> stored = QUORATE_TRY(store_.Get(Family::kRaft, key));
   if (stored) {
     return Error(Code::kAlreadyExists,
-                 fmt::format("partition {} has a replica here", partition.value));
+                 fmt::format("partition {} has a replica here", PartitionOf(storage_id).value));
   }
   kv::WriteBatch batch;
   std::string value = internal::EncodeIdentity(key, identity);
   batch.Put(Family::kRaft, std::move(key), std::move(value));
-  PutHardState(partition, hard_state, batch);
-  PutConfState(partition, start.lsn, conf_state, batch);
-  key = RecordKey(partition, RecordKind::kTruncated);
+  PutHardState(storage_id, hard_state, batch);
+  PutConfState(storage_id, start.lsn, conf_state, batch);
+  key = RecordKey(storage_id, RecordKind::kTruncated);
   value = internal::EncodeTruncated(key, start);
   batch.Put(Family::kRaft, std::move(key), std::move(value));
-  return writer_->WriteNow(partition, std::move(batch), /*drop_queued=*/false);
+  return writer_->WriteNow(storage_id, std::move(batch), /*drop_queued=*/false);
 }
 
-Result<StoredLog> LogStore::Load(PartitionId partition, const SettledState& state,
+Result<StoredLog> LogStore::Load(StorageId storage_id, const SettledState& state,
                                  const EntryVisitor& visit) const {
   const std::shared_ptr<const kv::Snapshot> snapshot = store_.TakeSnapshot();
-  return internal::LoadStoredLog(*snapshot, partition, state, visit);
+  return internal::LoadStoredLog(*snapshot, storage_id, state, visit);
 }
 
-Status LogStore::CheckContinues(PartitionId partition, const StoredLog& stored,
+Status LogStore::CheckContinues(StorageId storage_id, const StoredLog& stored,
                                 Position applied) const {
   if (applied.lsn < stored.truncated.lsn || applied.lsn > stored.last) {
-    return Error(
-        Code::kCorruption,
-        fmt::format("partition {}: applied up to {}, but the log holds {} to {}", partition.value,
-                    applied.lsn.value, stored.truncated.lsn.value + 1, stored.last.value));
+    return Error(Code::kCorruption,
+                 fmt::format("partition {}: applied up to {}, but the log holds {} to {}",
+                             PartitionOf(storage_id).value, applied.lsn.value,
+                             stored.truncated.lsn.value + 1, stored.last.value));
   }
   const Result<Term> term =
-      applied.lsn == stored.last ? stored.last_term : TermAt(partition, applied.lsn);
+      applied.lsn == stored.last ? stored.last_term : TermAt(storage_id, applied.lsn);
   if (!term && term.error().code() == Code::kCorruption && applied.lsn <= stored.settled) {
     return Ok();  // A damaged entry that the state machine does not need.
   }
   if (QUORATE_TRY(term) != applied.term) {
     return Error(Code::kCorruption,
                  fmt::format("partition {}: entry {} was applied in term {}, but is of term {}",
-                             partition.value, applied.lsn.value, applied.term.value, term->value));
+                             PartitionOf(storage_id).value, applied.lsn.value, applied.term.value,
+                             term->value));
   }
   return Ok();
 }
 
-Result<Member> LogStore::FindMember(PartitionId partition) const {
+Result<Member> LogStore::FindMember(StorageId storage_id) const {
   const std::shared_ptr<const kv::Snapshot> snapshot = store_.TakeSnapshot();
-  return internal::LoadMember(*snapshot, partition);
+  return internal::LoadMember(*snapshot, storage_id);
 }
 
-Result<Position> LogStore::FindTruncated(PartitionId partition) const {
-  const std::optional<Position> truncated = QUORATE_TRY(internal::FindTruncated(store_, partition));
+Result<Position> LogStore::FindTruncated(StorageId storage_id) const {
+  const std::optional<Position> truncated =
+      QUORATE_TRY(internal::FindTruncated(store_, storage_id));
   if (!truncated) {
-    return Error(Code::kNotFound, fmt::format("partition {} has no replica here", partition.value));
+    return Error(Code::kNotFound,
+                 fmt::format("partition {} has no replica here", PartitionOf(storage_id).value));
   }
   return *truncated;
 }
 
-Result<StoredReplica> LogStore::FindReplica(PartitionId partition) const {
+Result<StoredReplica> LogStore::FindReplica(StorageId storage_id) const {
   const std::shared_ptr<const kv::Snapshot> snapshot = store_.TakeSnapshot();
-  const std::string key = RecordKey(partition, RecordKind::kHardState);
+  const std::string key = RecordKey(storage_id, RecordKind::kHardState);
   const std::optional<std::string> bytes = QUORATE_TRY(snapshot->Get(Family::kRaft, key));
-  const std::optional<internal::Tail> tail = QUORATE_TRY(internal::FindTail(*snapshot, partition));
+  const std::optional<internal::Tail> tail = QUORATE_TRY(internal::FindTail(*snapshot, storage_id));
   if (!bytes || !tail) {
-    return Error(Code::kNotFound, fmt::format("partition {} has no replica here", partition.value));
+    return Error(Code::kNotFound,
+                 fmt::format("partition {} has no replica here", PartitionOf(storage_id).value));
   }
   const consensus::HardState hard_state = QUORATE_TRY(internal::DecodeHardState(key, *bytes));
   return StoredReplica{.hard_state = hard_state, .last = tail->last};
 }
 
-Result<std::vector<PartitionId>> LogStore::Partitions() const {
-  std::vector<PartitionId> partitions;
+Result<std::vector<StorageId>> LogStore::StorageIds() const {
+  std::vector<StorageId> storage_ids;
   const auto it = store_.NewIterator(Family::kRaft, "", std::string(16, '\xff'));
   for (; it->Valid(); it->Next()) {
     const internal::ParsedRecordKey key = QUORATE_TRY(internal::ParseRecordKey(it->key()));
     if (key.kind == static_cast<char>(RecordKind::kIdentity)) {
-      partitions.push_back(key.partition);
+      storage_ids.push_back(key.storage_id);
     }
   }
   QUORATE_TRY(it->status());
-  return partitions;
+  return storage_ids;
 }
 
-Status LogStore::Destroy(PartitionId partition) {
-  const std::string identity_key = RecordKey(partition, RecordKind::kIdentity);
+Status LogStore::Destroy(StorageId storage_id) {
+  const std::string identity_key = RecordKey(storage_id, RecordKind::kIdentity);
   const std::optional<std::string> stored = QUORATE_TRY(store_.Get(Family::kRaft, identity_key));
   if (!stored) {
-    const std::optional<ReplicaId> tombstone = QUORATE_TRY(FindTombstone(partition));
+    const std::optional<ReplicaId> tombstone = QUORATE_TRY(FindTombstone(storage_id));
     return tombstone ? Ok()
-                     : Error(Code::kNotFound,
-                             fmt::format("partition {} has no replica here", partition.value));
+                     : Error(Code::kNotFound, fmt::format("partition {} has no replica here",
+                                                          PartitionOf(storage_id).value));
   }
   const Identity identity = QUORATE_TRY(internal::DecodeIdentity(identity_key, *stored));
   kv::WriteBatch batch;
-  batch.DeleteRange(Family::kLog, EntryKey(partition, Lsn{0}), internal::EntryKeyEnd(partition));
+  batch.DeleteRange(Family::kLog, EntryKey(storage_id, Lsn{0}), internal::EntryKeyEnd(storage_id));
   for (const RecordKind kind : {RecordKind::kConfState, RecordKind::kHardState,
                                 RecordKind::kIdentity, RecordKind::kTruncated}) {
-    batch.Delete(Family::kRaft, RecordKey(partition, kind));
+    batch.Delete(Family::kRaft, RecordKey(storage_id, kind));
   }
-  std::string key = RecordKey(partition, RecordKind::kTombstone);
+  std::string key = RecordKey(storage_id, RecordKind::kTombstone);
   std::string value = internal::EncodeTombstone(key, identity.replica);
   batch.Put(Family::kRaft, std::move(key), std::move(value));
-  return writer_->WriteNow(partition, std::move(batch), /*drop_queued=*/true);
+  return writer_->WriteNow(storage_id, std::move(batch), /*drop_queued=*/true);
 }
 
-Result<std::optional<ReplicaId>> LogStore::FindTombstone(PartitionId partition) const {
-  const std::string key = RecordKey(partition, RecordKind::kTombstone);
+Result<std::optional<ReplicaId>> LogStore::FindTombstone(StorageId storage_id) const {
+  const std::string key = RecordKey(storage_id, RecordKind::kTombstone);
   const std::optional<std::string> value = QUORATE_TRY(store_.Get(Family::kRaft, key));
   if (!value) {
     return std::optional<ReplicaId>();
@@ -234,13 +239,13 @@ Result<std::optional<ReplicaId>> LogStore::FindTombstone(PartitionId partition) 
 
 // Encodes on the caller's thread, so that the single writer only moves encoded bytes.
 void LogStore::Persist(PersistRequest request, env::Strand& strand, Callback<> done) {
-  Writer::Item item{.partition = request.partition,
+  Writer::Item item{.storage_id = request.storage_id,
                     .sync = request.must_sync,
                     .strand = &strand,
                     .done = std::move(done)};
   if (request.checkpoint) {
     item.reset = request.checkpoint->position;
-    PutConfState(request.partition, request.checkpoint->position.lsn,
+    PutConfState(request.storage_id, request.checkpoint->position.lsn,
                  request.checkpoint->conf_state, item.changes);
   }
   if (!request.entries.empty()) {
@@ -250,33 +255,34 @@ void LogStore::Persist(PersistRequest request, env::Strand& strand, Callback<> d
   for (const consensus::Entry& entry : request.entries) {
     QUORATE_CHECK(entry.lsn == expected);
     expected = expected.Next();
-    std::string key = EntryKey(request.partition, entry.lsn);
+    std::string key = EntryKey(request.storage_id, entry.lsn);
     std::string value = internal::EncodeEntry(key, entry);
     item.changes.Put(Family::kLog, std::move(key), std::move(value));
   }
   if (request.hard_state) {
-    PutHardState(request.partition, *request.hard_state, item.changes);
+    PutHardState(request.storage_id, *request.hard_state, item.changes);
   }
   item.changes.Append(std::move(request.with));
   writer_->Enqueue(std::move(item));
 }
 
-Result<std::vector<consensus::Entry>> LogStore::Read(PartitionId partition, Lsn lo, Lsn hi,
+Result<std::vector<consensus::Entry>> LogStore::Read(StorageId storage_id, Lsn lo, Lsn hi,
                                                      std::size_t bytes_max) const {
   QUORATE_CHECK(lo < hi);
   std::vector<consensus::Entry> entries;
   std::size_t bytes = 0;
   Lsn expected = lo;
   const auto it =
-      store_.NewIterator(Family::kLog, EntryKey(partition, lo), EntryKey(partition, hi));
+      store_.NewIterator(Family::kLog, EntryKey(storage_id, lo), EntryKey(storage_id, hi));
   for (; it->Valid() && (entries.empty() || bytes < bytes_max); it->Next()) {
     consensus::Entry entry = QUORATE_TRY(internal::DecodeEntry(it->key(), it->value()));
     if (entry.lsn != expected) {
-      const auto truncated = QUORATE_TRY(internal::FindTruncated(store_, partition));
+      const auto truncated = QUORATE_TRY(internal::FindTruncated(store_, storage_id));
       return truncated && expected <= truncated->lsn
-                 ? NotInLog(partition, expected)
-                 : Error(Code::kCorruption, fmt::format("partition {}: entry {} is missing",
-                                                        partition.value, expected.value));
+                 ? NotInLog(storage_id, expected)
+                 : Error(Code::kCorruption,
+                         fmt::format("partition {}: entry {} is missing",
+                                     PartitionOf(storage_id).value, expected.value));
     }
     expected = expected.Next();
     bytes += entry.data.size();
@@ -284,48 +290,48 @@ Result<std::vector<consensus::Entry>> LogStore::Read(PartitionId partition, Lsn 
   }
   QUORATE_TRY(it->status());
   if (entries.empty()) {
-    return NotInLog(partition, lo);
+    return NotInLog(storage_id, lo);
   }
   return entries;
 }
 
-Status LogStore::ForEachSize(PartitionId partition, Lsn lo, Lsn hi,
-                             const SizeVisitor& visit) const {
+Status LogStore::ForEachSize(StorageId storage_id, Lsn lo, Lsn hi, const SizeVisitor& visit) const {
   Lsn expected = lo;
   const auto it =
-      store_.NewIterator(Family::kLog, EntryKey(partition, lo), EntryKey(partition, hi));
+      store_.NewIterator(Family::kLog, EntryKey(storage_id, lo), EntryKey(storage_id, hi));
   for (; it->Valid() && internal::LsnOfEntryKey(it->key()) == expected; it->Next()) {
     visit(it->key().size() + it->value().size(), internal::PeekEntryData(it->value()));
     expected = expected.Next();
   }
   QUORATE_TRY(it->status());
-  return expected < hi ? NotInLog(partition, expected) : Ok();
+  return expected < hi ? NotInLog(storage_id, expected) : Ok();
 }
 
-Result<Term> LogStore::TermAt(PartitionId partition, Lsn lsn) const {
-  const std::string key = EntryKey(partition, lsn);
+Result<Term> LogStore::TermAt(StorageId storage_id, Lsn lsn) const {
+  const std::string key = EntryKey(storage_id, lsn);
   const std::optional<std::string> value = QUORATE_TRY(store_.Get(Family::kLog, key));
   if (value) {
     const consensus::Entry entry = QUORATE_TRY(internal::DecodeEntry(key, *value));
     return entry.term;
   }
-  const std::optional<Position> truncated = QUORATE_TRY(internal::FindTruncated(store_, partition));
+  const std::optional<Position> truncated =
+      QUORATE_TRY(internal::FindTruncated(store_, storage_id));
   if (truncated && truncated->lsn == lsn) {
     return truncated->term;
   }
-  return NotInLog(partition, lsn);
+  return NotInLog(storage_id, lsn);
 }
 
-void LogStore::TruncatePrefix(PartitionId partition, Position upto) {
-  writer_->Enqueue({.partition = partition, .truncate = upto});
+void LogStore::TruncatePrefix(StorageId storage_id, Position upto) {
+  writer_->Enqueue({.storage_id = storage_id, .truncate = upto});
 }
 
-void LogStore::SaveConfState(PartitionId partition, const consensus::HardState& hard_state,
+void LogStore::SaveConfState(StorageId storage_id, const consensus::HardState& hard_state,
                              const std::string& conf_state, Lsn lsn) {
   kv::WriteBatch changes;
-  PutHardState(partition, hard_state, changes);
-  PutConfState(partition, lsn, conf_state, changes);
-  writer_->Enqueue({.partition = partition, .changes = std::move(changes)});
+  PutHardState(storage_id, hard_state, changes);
+  PutConfState(storage_id, lsn, conf_state, changes);
+  writer_->Enqueue({.storage_id = storage_id, .changes = std::move(changes)});
 }
 
 void LogStore::JoinSyncs(std::function<void(kv::WriteBatch&)> add) {

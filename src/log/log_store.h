@@ -81,7 +81,7 @@ struct InstalledCheckpoint {
 
 // One partition's share of a durable batch. Everything in it becomes durable together.
 struct PersistRequest {
-  PartitionId partition;
+  StorageId storage_id;
   // If given, it takes effect first: all stored entries are dropped, and the log is empty at the
   // checkpoint.
   std::optional<InstalledCheckpoint> checkpoint{};
@@ -119,54 +119,54 @@ class LogStore {
 
   // Creates the records of a new group at kBootstrapPosition: identity, configuration, empty log.
   // Synced. Blocks. kAlreadyExists if the partition has an identity or a tombstone here.
-  Status Bootstrap(PartitionId partition, const Identity& identity, const std::string& conf_state);
+  Status Bootstrap(StorageId storage_id, const Identity& identity, const std::string& conf_state);
 
   // Creates the records of a new member of a group that exists on other nodes: an identity, an
   // empty log at LSN 0, and an empty configuration. The leader will send it a checkpoint. Synced.
   // Blocks. kAlreadyExists if the partition has an identity here, or a tombstone of this replica or
   // of a later one.
-  Status Join(PartitionId partition, const Identity& identity);
+  Status Join(StorageId storage_id, const Identity& identity);
 
   // Creates the records of a replica whose state machine begins with a checkpoint at `start`, as of
   // which the configuration is. Synced. Blocks. kAlreadyExists if the partition has an identity here.
-  Status Install(PartitionId partition, const Identity& identity,
+  Status Install(StorageId storage_id, const Identity& identity,
                  const consensus::HardState& hard_state, Position start,
                  const std::string& conf_state);
 
   // Appends the entries [lo, hi) of the replica `from` to the log of `to`, which ends before `lo`. Neither is open.
   // Synced. Blocks. Errors as Read()'s.
-  Status CopyEntries(PartitionId from, PartitionId to, Lsn lo, Lsn hi);
+  Status CopyEntries(StorageId from, StorageId to, Lsn lo, Lsn hi);
 
   using EntryVisitor = std::function<Status(const consensus::Entry& entry)>;
 
-  // Returns the stored state of `partition`. Blocks. Reads and checks the entries that `state` does
+  // Returns the stored state of `storage_id`. Blocks. Reads and checks the entries that `state` does
   // not have yet, in order, and passes each to `visit`. An error of `visit` ends the call. Older
   // entries are not read, so damage in them is found only if a reader still needs them. kNotFound:
   // there is no identity. kCorruption: the records contradict each other, for example by a gap in
   // the entries or a commit beyond the end.
-  Result<StoredLog> Load(PartitionId partition, const SettledState& state = {},
+  Result<StoredLog> Load(StorageId storage_id, const SettledState& state = {},
                          const EntryVisitor& visit = {}) const;
 
   // Checks whether a state machine that has applied the entries up to `applied` can continue from
   // `stored`. Blocks. kCorruption: it cannot.
-  Status CheckContinues(PartitionId partition, const StoredLog& stored, Position applied) const;
+  Status CheckContinues(StorageId storage_id, const StoredLog& stored, Position applied) const;
 
   // Two records of what Load() returns, without the entries. Blocks. Errors as Load()'s.
-  Result<Member> FindMember(PartitionId partition) const;
-  Result<Position> FindTruncated(PartitionId partition) const;
+  Result<Member> FindMember(StorageId storage_id) const;
+  Result<Position> FindTruncated(StorageId storage_id) const;
   // The same without reading the log.
-  Result<StoredReplica> FindReplica(PartitionId partition) const;
+  Result<StoredReplica> FindReplica(StorageId storage_id) const;
 
-  // All partitions with an identity, ascending. Blocks.
-  Result<std::vector<PartitionId>> Partitions() const;
+  // Returns the ids of all replicas with an identity, ascending. Blocks.
+  Result<std::vector<StorageId>> StorageIds() const;
 
   // Removes every record of the partition and leaves a tombstone with its replica id. Stop the
   // replica first: unwritten requests of the partition are dropped with their completions. Synced.
   // Blocks. Idempotent; kNotFound if there never was a replica.
-  Status Destroy(PartitionId partition);
+  Status Destroy(StorageId storage_id);
 
-  // The latest replica of `partition` that was destroyed here. Blocks.
-  Result<std::optional<ReplicaId>> FindTombstone(PartitionId partition) const;
+  // The latest replica of `storage_id` that was destroyed here. Blocks.
+  Result<std::optional<ReplicaId>> FindTombstone(StorageId storage_id) const;
 
   // Queues the request and returns at once. The queue has no bound of its own, because each
   // partition bounds its unpersisted bytes (uncommitted_bytes_max, the engine's window). `done` is
@@ -177,23 +177,23 @@ class LogStore {
   // Returns the entries [lo, hi) in order: at least one, and no more after `bytes_max` is reached.
   // Finds only entries whose Persist() has completed. Blocks. kNotFound: below the first or beyond
   // the last entry. kCorruption: an entry is damaged or missing.
-  Result<std::vector<consensus::Entry>> Read(PartitionId partition, Lsn lo, Lsn hi,
+  Result<std::vector<consensus::Entry>> Read(StorageId storage_id, Lsn lo, Lsn hi,
                                              std::size_t bytes_max) const;
   // Calls `visit` with the stored size and the data of each entry in [lo, hi), in order. Does not check the
   // entries. Blocks. kNotFound: an entry is missing.
   using SizeVisitor = std::function<void(std::size_t bytes, std::string_view data)>;
-  Status ForEachSize(PartitionId partition, Lsn lo, Lsn hi, const SizeVisitor& visit) const;
+  Status ForEachSize(StorageId storage_id, Lsn lo, Lsn hi, const SizeVisitor& visit) const;
   // Also works for the truncated position. kNotFound: as for Read().
-  Result<Term> TermAt(PartitionId partition, Lsn lsn) const;
+  Result<Term> TermAt(StorageId storage_id, Lsn lsn) const;
 
   // Drops the entries up to and including `upto.lsn`. REQUIRES: it is not beyond the last entry.
   // Unsynced, in order with Persist(). Idempotent.
-  void TruncatePrefix(PartitionId partition, Position upto);
+  void TruncatePrefix(StorageId storage_id, Position upto);
 
   // Writes the group's configuration as of `lsn`, and the hard state of the newest Persist(), whose
   // `commit` may be higher by now. Unsynced, in order with Persist(). If a crash loses it, the
   // entries after the old `conf_state_lsn` are applied again.
-  void SaveConfState(PartitionId partition, const consensus::HardState& hard_state,
+  void SaveConfState(StorageId storage_id, const consensus::HardState& hard_state,
                      const std::string& conf_state, Lsn lsn);
 
   // From now on `add` may put changes of its own into each batch that is synced, which makes them durable at no cost.
@@ -211,10 +211,10 @@ class LogStore {
  private:
   class Writer;
 
-  Status Create(PartitionId partition, const Identity& identity,
+  Status Create(StorageId storage_id, const Identity& identity,
                 const consensus::HardState& hard_state, Position start,
                 const std::string& conf_state);
-  Status CreateIfAbsent(PartitionId partition, const Identity& identity,
+  Status CreateIfAbsent(StorageId storage_id, const Identity& identity,
                         const consensus::HardState& hard_state, Position start,
                         const std::string& conf_state);
 
@@ -223,7 +223,7 @@ class LogStore {
 
   Mutex creating_mutex_;
   Condition created_;
-  std::set<PartitionId> creating_ QUORATE_GUARDED_BY(creating_mutex_);
+  std::set<StorageId> creating_ QUORATE_GUARDED_BY(creating_mutex_);
 };
 
 }  // namespace quorate::log

@@ -51,14 +51,14 @@ void RawSyncedPut(benchmark::State& state) {
 // A partition that keeps `in_flight` entries under way until it is stopped.
 class Load {
  public:
-  Load(PartitionId partition, LogStore& store, env::StrandPool& pool, std::size_t bytes,
+  Load(StorageId storage_id, LogStore& store, env::StrandPool& pool, std::size_t bytes,
        std::atomic<std::int64_t>& done)
-      : partition_(partition),
+      : storage_id_(storage_id),
         store_(store),
         strand_(pool.NewStrand()),
         bytes_(bytes),
         done_(done) {
-    store_.Bootstrap(partition_, {.replica = ReplicaId{1}}, "").value();
+    store_.Bootstrap(storage_id_, {.replica = ReplicaId{1}}, "").value();
   }
 
   void Start(std::int64_t in_flight) {
@@ -76,7 +76,7 @@ class Load {
       return;
     }
     last_ = last_.Next();
-    store_.Persist({.partition = partition_,
+    store_.Persist({.storage_id = storage_id_,
                     .entries = {{.lsn = last_, .term = Term{1}, .data = std::string(bytes_, 'v')}}},
                    *strand_, [this] {
                      done_.fetch_add(1, std::memory_order_relaxed);
@@ -85,7 +85,7 @@ class Load {
                    });
   }
 
-  const PartitionId partition_;
+  const StorageId storage_id_;
   LogStore& store_;
   const std::unique_ptr<env::Strand> strand_;
   const std::size_t bytes_;
@@ -107,7 +107,7 @@ void GroupCommit(benchmark::State& state) {
   std::atomic<std::int64_t> done{0};
   std::vector<std::unique_ptr<Load>> loads;
   for (std::int64_t i = 1; i <= state.range(1); ++i) {
-    loads.push_back(std::make_unique<Load>(PartitionId{static_cast<std::uint64_t>(i)}, *store, core,
+    loads.push_back(std::make_unique<Load>(StorageId{static_cast<std::uint64_t>(i)}, *store, core,
                                            static_cast<std::size_t>(state.range(0)), done));
   }
   const std::uint64_t syncs_before = store->totals().syncs;

@@ -30,7 +30,7 @@ struct State {
 };
 
 struct Partition {
-  PartitionId id;
+  StorageId id;
   std::unique_ptr<env::Strand> strand{};
   std::vector<State> states{};   // After each request that was issued, the first one durable.
   std::size_t acknowledged = 0;  // Index of the newest state known to be durable.
@@ -40,8 +40,8 @@ class Driver {
  public:
   explicit Driver(std::uint64_t seed) : prng_(seed), world_(seed) {
     for (std::uint64_t i = 1; i <= kPartitions; ++i) {
-      partitions_.push_back({.id = PartitionId{i}, .strand = world_.env().NewStrand()});
-      EXPECT_TRUE(world_.store().Bootstrap(PartitionId{i}, {.replica = ReplicaId{1}}, ""));
+      partitions_.push_back({.id = StorageId{i}, .strand = world_.env().NewStrand()});
+      EXPECT_TRUE(world_.store().Bootstrap(StorageId{i}, {.replica = ReplicaId{1}}, ""));
       partitions_.back().states.emplace_back();
     }
   }
@@ -98,7 +98,7 @@ class Driver {
     State before = partition.states.back();
     before.hard_state = next.hard_state;
     world_.store().Persist(
-        {.partition = partition.id, .hard_state = next.hard_state, .must_sync = false},
+        {.storage_id = partition.id, .hard_state = next.hard_state, .must_sync = false},
         *partition.strand, [] {});
     partition.states.push_back(std::move(before));
     world_.store().TruncatePrefix(partition.id, next.truncated);
@@ -106,7 +106,7 @@ class Driver {
 
   // Entries at the end or over an uncommitted tail, or only a hard state.
   void Persist(Partition& partition, State& next) {
-    PersistRequest request{.partition = partition.id};
+    PersistRequest request{.storage_id = partition.id};
     const std::uint64_t committed = next.hard_state.commit.value;
     Lsn first = next.last().Next();
     if (prng_.OneIn(5)) {
@@ -150,7 +150,7 @@ class Driver {
     partition.acknowledged = 0;
   }
 
-  State Load(PartitionId id) {
+  State Load(StorageId id) {
     const Result<StoredLog> stored = world_.store().Load(id);
     EXPECT_TRUE(stored) << stored.error().ToString();
     State state;

@@ -18,8 +18,8 @@ namespace {
 using Strings = std::vector<std::string>;
 using kv::Family;
 
-constexpr PartitionId kA{7};
-constexpr PartitionId kB{8};
+constexpr StorageId kA{7};
+constexpr StorageId kB{8};
 constexpr Identity kStoredIdentity{.replica = ReplicaId{1}, .incarnation = 99};
 
 std::vector<consensus::Entry> Entries(std::uint64_t first, std::uint64_t last, std::uint64_t term,
@@ -55,14 +55,14 @@ class LogStoreTest : public ::testing::Test {
   }
 
   // The stored log as "6@2:data6 7@2:data7 ".
-  std::string Contents(PartitionId partition) {
-    const StoredLog stored = store().Load(partition).value();
+  std::string Contents(StorageId storage_id) {
+    const StoredLog stored = store().Load(storage_id).value();
     std::string text;
     if (stored.last == stored.truncated.lsn) {
       return text;
     }
     const auto entries =
-        store().Read(partition, stored.truncated.lsn.Next(), stored.last.Next(), 1 << 20).value();
+        store().Read(storage_id, stored.truncated.lsn.Next(), stored.last.Next(), 1 << 20).value();
     for (const consensus::Entry& entry : entries) {
       text += std::to_string(entry.lsn.value) + "@" + std::to_string(entry.term.value) + ":" +
               entry.data + " ";
@@ -93,12 +93,12 @@ TEST_F(LogStoreTest, NewPartitionIsEmptyAtTheBootstrapPosition) {
   EXPECT_EQ(stored.last, Lsn{5});
 
   EXPECT_EQ(store().Bootstrap(kA, kStoredIdentity, "").error().code(), Code::kAlreadyExists);
-  EXPECT_EQ(store().Load(PartitionId{9}).error().code(), Code::kNotFound);
-  EXPECT_EQ(store().Partitions().value(), (std::vector{kA, kB}));
+  EXPECT_EQ(store().Load(StorageId{9}).error().code(), Code::kNotFound);
+  EXPECT_EQ(store().StorageIds().value(), (std::vector{kA, kB}));
 }
 
 TEST_F(LogStoreTest, PersistedEntriesAreReadBackInOrderAndWithinTheBound) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 8)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 8)});
 
   EXPECT_EQ(store().Read(kA, Lsn{6}, Lsn{10}, 1 << 20).value(), Entries(6, 9, 2));
   EXPECT_EQ(store().Read(kA, Lsn{7}, Lsn{9}, 1 << 20).value(), Entries(7, 8, 2));
@@ -117,37 +117,37 @@ TEST_F(LogStoreTest, ALargeEntryComesBackWhole) {
   std::vector<consensus::Entry> entries = Entries(6, 7, 2);
   entries[0].data.assign(10 << 20, 'x');
   entries[0].data.back() = 'y';
-  Persist({.partition = kA, .entries = entries, .hard_state = HardState(2, 5)});
+  Persist({.storage_id = kA, .entries = entries, .hard_state = HardState(2, 5)});
   world_.Crash(0);
 
   EXPECT_EQ(store().Read(kA, Lsn{6}, Lsn{8}, 64 << 20).value(), entries);
 }
 
 TEST_F(LogStoreTest, EntriesReplaceTheStoredTailAlsoWithAShorterOne) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 5)});
-  Persist({.partition = kA, .entries = Entries(7, 7, 3, "new"), .hard_state = HardState(3, 5)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 5)});
+  Persist({.storage_id = kA, .entries = Entries(7, 7, 3, "new"), .hard_state = HardState(3, 5)});
   EXPECT_EQ(Contents(kA), "6@2:data6 7@3:new7 ");
 
   world_.Crash(0);  // The next writer finds the end of the log by itself.
-  Persist({.partition = kA, .entries = Entries(7, 8, 4, "n"), .hard_state = HardState(4, 5)});
+  Persist({.storage_id = kA, .entries = Entries(7, 8, 4, "n"), .hard_state = HardState(4, 5)});
   EXPECT_EQ(Contents(kA), "6@2:data6 7@4:n7 8@4:n8 ");
 }
 
 TEST_F(LogStoreTest, RequestsThatArriveDuringASyncShareTheNextOne) {
   constexpr std::uint64_t kPartitions = 50;
   for (std::uint64_t i = 0; i < kPartitions; ++i) {
-    ASSERT_TRUE(store().Bootstrap(PartitionId{100 + i}, kStoredIdentity, ""));
+    ASSERT_TRUE(store().Bootstrap(StorageId{100 + i}, kStoredIdentity, ""));
   }
   world_.disk().SetSyncHook([this] {
     world_.disk().SetSyncHook(nullptr);
     for (std::uint64_t i = 0; i < kPartitions; ++i) {
-      Queue({.partition = PartitionId{100 + i},
+      Queue({.storage_id = StorageId{100 + i},
              .entries = Entries(6, 6, 1),
              .hard_state = HardState(1, 5)});
     }
   });
   const std::uint64_t before = world_.disk().syncs();
-  Persist({.partition = kA, .entries = Entries(6, 6, 1)});
+  Persist({.storage_id = kA, .entries = Entries(6, 6, 1)});
 
   EXPECT_EQ(world_.disk().syncs(), before + 2);
   EXPECT_EQ(done_.size(), kPartitions + 1);
@@ -155,7 +155,7 @@ TEST_F(LogStoreTest, RequestsThatArriveDuringASyncShareTheNextOne) {
 
 TEST_F(LogStoreTest, CompletionComesOnlyWhenTheRequestIsDurable) {
   std::vector<std::size_t> unsynced_when_done;
-  store().Persist({.partition = kA, .entries = Entries(6, 6, 1)}, *strand_,
+  store().Persist({.storage_id = kA, .entries = Entries(6, 6, 1)}, *strand_,
                   [&] { unsynced_when_done.push_back(world_.disk().unsynced()); });
   EXPECT_TRUE(unsynced_when_done.empty());
   world_.env().RunUntilIdle();
@@ -164,14 +164,14 @@ TEST_F(LogStoreTest, CompletionComesOnlyWhenTheRequestIsDurable) {
 
 TEST_F(LogStoreTest, MovedCommitIsWrittenWithoutASyncAndInItsTurn) {
   const std::uint64_t syncs = world_.disk().syncs();
-  Persist({.partition = kA, .hard_state = HardState(1, 5), .must_sync = false});
+  Persist({.storage_id = kA, .hard_state = HardState(1, 5), .must_sync = false});
   EXPECT_EQ(world_.disk().syncs(), syncs);
   EXPECT_EQ(done_, Strings{"done"});
 
   done_.clear();
-  Queue({.partition = kA, .entries = Entries(6, 6, 1)}, "entry");
-  Queue({.partition = kA, .hard_state = HardState(1, 6), .must_sync = false}, "commit");
-  Queue({.partition = kB, .entries = Entries(6, 6, 1)}, "other");
+  Queue({.storage_id = kA, .entries = Entries(6, 6, 1)}, "entry");
+  Queue({.storage_id = kA, .hard_state = HardState(1, 6), .must_sync = false}, "commit");
+  Queue({.storage_id = kB, .entries = Entries(6, 6, 1)}, "other");
   world_.env().RunUntilIdle();
   EXPECT_EQ(done_, (Strings{"entry", "commit", "other"}));
   EXPECT_EQ(world_.disk().syncs(), syncs + 1);
@@ -187,8 +187,8 @@ TEST_F(LogStoreTest, OneBatchCarriesNoMoreThanItsBound) {
   const auto strand = env.NewStrand();
   int done = 0;
   for (std::uint64_t lsn = 6; lsn < 16; ++lsn) {
-    small.Persist({.partition = kA, .entries = Entries(lsn, lsn, 1, std::string(60, 'x'))}, *strand,
-                  [&] { ++done; });
+    small.Persist({.storage_id = kA, .entries = Entries(lsn, lsn, 1, std::string(60, 'x'))},
+                  *strand, [&] { ++done; });
   }
   env.RunUntilIdle();
   EXPECT_EQ(done, 10);
@@ -199,7 +199,7 @@ TEST_F(LogStoreTest, OneBatchCarriesNoMoreThanItsBound) {
 }
 
 TEST_F(LogStoreTest, TruncatedPrefixIsGoneOnceAndForAll) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 9)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 9)});
   store().TruncatePrefix(kA, {.lsn = Lsn{7}, .term = Term{2}});
   store().TruncatePrefix(kA, {.lsn = Lsn{6}, .term = Term{2}});
   world_.env().RunUntilIdle();
@@ -208,12 +208,12 @@ TEST_F(LogStoreTest, TruncatedPrefixIsGoneOnceAndForAll) {
   EXPECT_EQ(store().Read(kA, Lsn{7}, Lsn{9}, 1).error().code(), Code::kNotFound);
 
   store().TruncatePrefix(kA, {.lsn = Lsn{9}, .term = Term{2}});
-  Persist({.partition = kA, .entries = Entries(10, 10, 2)});
+  Persist({.storage_id = kA, .entries = Entries(10, 10, 2)});
   EXPECT_EQ(Contents(kA), "10@2:data10 ");
 }
 
 TEST_F(LogStoreTest, SizesOfEntriesAreToldWithoutReadingThem) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 9)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 9)});
   store().TruncatePrefix(kA, {.lsn = Lsn{6}, .term = Term{2}});
   world_.env().RunUntilIdle();
   std::vector<std::size_t> sizes;
@@ -230,7 +230,7 @@ TEST_F(LogStoreTest, SizesOfEntriesAreToldWithoutReadingThem) {
 }
 
 TEST_F(LogStoreTest, UnsyncedTruncationAndConfigurationMayBeLostButNothingElse) {
-  Persist({.partition = kA, .entries = Entries(6, 7, 1), .hard_state = HardState(1, 7)});
+  Persist({.storage_id = kA, .entries = Entries(6, 7, 1), .hard_state = HardState(1, 7)});
   store().TruncatePrefix(kA, {.lsn = Lsn{6}, .term = Term{1}});
   store().SaveConfState(kA, {.term = Term{1}, .vote = {}, .commit = Lsn{7}}, "later", Lsn{7});
   world_.env().RunUntilIdle();
@@ -243,9 +243,9 @@ TEST_F(LogStoreTest, UnsyncedTruncationAndConfigurationMayBeLostButNothingElse) 
 }
 
 TEST_F(LogStoreTest, CheckpointReplacesTheLogTogetherWithTheData) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 6)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 6)});
   PersistRequest install{
-      .partition = kA,
+      .storage_id = kA,
       .checkpoint = InstalledCheckpoint{.position = {Lsn{20}, Term{3}}, .conf_state = "new"},
       .entries = Entries(21, 21, 3),
       .hard_state = HardState(3, 20)};
@@ -262,23 +262,23 @@ TEST_F(LogStoreTest, CheckpointReplacesTheLogTogetherWithTheData) {
 }
 
 TEST_F(LogStoreTest, DestroyedPartitionLeavesOnlyATombstone) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 6)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 6)});
   done_.clear();
-  Queue({.partition = kA, .entries = Entries(10, 10, 2)}, "of the destroyed");
-  Queue({.partition = kB, .entries = Entries(6, 6, 1)}, "of the other");
+  Queue({.storage_id = kA, .entries = Entries(10, 10, 2)}, "of the destroyed");
+  Queue({.storage_id = kB, .entries = Entries(6, 6, 1)}, "of the other");
   ASSERT_TRUE(store().Destroy(kA));
   ASSERT_TRUE(store().Destroy(kA));
-  Queue({.partition = kA, .entries = Entries(10, 10, 2)}, "too late");
+  Queue({.storage_id = kA, .entries = Entries(10, 10, 2)}, "too late");
   world_.env().RunUntilIdle();
 
   EXPECT_EQ(done_, Strings{"of the other"});
   EXPECT_EQ(store().Load(kA).error().code(), Code::kNotFound);
-  EXPECT_EQ(store().Partitions().value(), std::vector{kB});
+  EXPECT_EQ(store().StorageIds().value(), std::vector{kB});
   EXPECT_EQ(store().FindTombstone(kA).value(), ReplicaId{1});
   EXPECT_EQ(store().FindTombstone(kB).value(), std::nullopt);
   EXPECT_EQ(store().Read(kA, Lsn{6}, Lsn{7}, 1).error().code(), Code::kNotFound);
   EXPECT_EQ(store().Bootstrap(kA, kStoredIdentity, "").error().code(), Code::kAlreadyExists);
-  EXPECT_EQ(store().Destroy(PartitionId{9}).error().code(), Code::kNotFound);
+  EXPECT_EQ(store().Destroy(StorageId{9}).error().code(), Code::kNotFound);
 }
 
 TEST_F(LogStoreTest, OnlyANewerReplicaMayJoinAfterATombstone) {
@@ -293,7 +293,7 @@ TEST_F(LogStoreTest, OnlyANewerReplicaMayJoinAfterATombstone) {
 }
 
 TEST_F(LogStoreTest, LoadFindsRecordsThatContradictOneAnother) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 9)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 9)});
   const auto entry_value = [](std::uint64_t lsn, std::uint64_t term) {
     const std::string key = internal::EntryKey(kA, Lsn{lsn});
     return internal::EncodeEntry(key, {.lsn = Lsn{lsn}, .term = Term{term}, .data = "data"});
@@ -321,7 +321,7 @@ TEST_F(LogStoreTest, LoadFindsRecordsThatContradictOneAnother) {
 }
 
 TEST_F(LogStoreTest, LoadReadsOnlyWhatTheStateMachineNeeds) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 5)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 5)});
   const SettledState state{.applied = {.lsn = Lsn{8}, .term = Term{2}}, .durable = Lsn{7}};
   std::string seen;
   const auto see = [&seen](const consensus::Entry& entry) {
@@ -345,7 +345,7 @@ TEST_F(LogStoreTest, LoadReadsOnlyWhatTheStateMachineNeeds) {
 
 // An election needs the term of the last entry. The applied position has it.
 TEST_F(LogStoreTest, ADamagedLastEntryThatIsSettledHarmsNobody) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 5)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 5)});
   world_.disk().Damage(Family::kLog, internal::EntryKey(kA, Lsn{9}), "damaged");
   const SettledState state{.applied = {.lsn = Lsn{9}, .term = Term{2}}, .durable = Lsn{9}};
 
@@ -357,13 +357,13 @@ TEST_F(LogStoreTest, ADamagedLastEntryThatIsSettledHarmsNobody) {
 }
 
 TEST_F(LogStoreTest, AnAppliedEntryThatIsMissingIsDamage) {
-  Persist({.partition = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 5)});
+  Persist({.storage_id = kA, .entries = Entries(6, 9, 2), .hard_state = HardState(2, 5)});
   const SettledState state{.applied = {.lsn = Lsn{12}, .term = Term{2}}, .durable = Lsn{12}};
   EXPECT_EQ(store().Load(kA, state).error().code(), Code::kCorruption);
 }
 
 TEST_F(LogStoreTest, EveryFlippedBitIsFound) {
-  Persist({.partition = kA, .entries = Entries(6, 6, 2), .hard_state = HardState(2, 6)});
+  Persist({.storage_id = kA, .entries = Entries(6, 6, 2), .hard_state = HardState(2, 6)});
   for (const auto& [family, key] :
        {std::pair(Family::kLog, internal::EntryKey(kA, Lsn{6})),
         std::pair(Family::kRaft, internal::RecordKey(kA, internal::RecordKind::kHardState)),
@@ -382,23 +382,23 @@ TEST_F(LogStoreTest, EveryFlippedBitIsFound) {
 
 TEST_F(LogStoreTest, FailedWriteIsReportedOnceAndNothingFollows) {
   world_.disk().FailNextSync();
-  Queue({.partition = kA, .entries = Entries(6, 6, 1)}, "first");
+  Queue({.storage_id = kA, .entries = Entries(6, 6, 1)}, "first");
   world_.env().RunUntilIdle();
-  Queue({.partition = kA, .entries = Entries(7, 7, 1)}, "second");
+  Queue({.storage_id = kA, .entries = Entries(7, 7, 1)}, "second");
   world_.env().RunUntilIdle();
   EXPECT_EQ(world_.fatal(), Strings{"sync: injected failure"});
   EXPECT_EQ(done_, Strings{});
   EXPECT_EQ(world_.logger().Count("log write failed"), 1);
 
   world_.Crash(0);
-  Queue({.partition = kA, .entries = Entries(6, 6, 1)}, "after the restart");
+  Queue({.storage_id = kA, .entries = Entries(6, 6, 1)}, "after the restart");
   world_.env().RunUntilIdle();
   EXPECT_EQ(done_, Strings{"after the restart"});
 }
 
 TEST_F(LogStoreTest, FullDiskEndsTheProcessToo) {
   world_.disk().SetDiskFull(true);
-  Queue({.partition = kA, .entries = Entries(6, 6, 1)}, "first");
+  Queue({.storage_id = kA, .entries = Entries(6, 6, 1)}, "first");
   world_.env().RunUntilIdle();
   EXPECT_EQ(world_.fatal().size(), 1U);
   EXPECT_EQ(done_, Strings{});
@@ -460,7 +460,7 @@ class LogStoreTombstonesTest : public ::testing::Test {
   }
 
   void Persist(std::vector<consensus::Entry> entries) {
-    store_->Persist({.partition = kA, .entries = std::move(entries)}, *strand_, [] {});
+    store_->Persist({.storage_id = kA, .entries = std::move(entries)}, *strand_, [] {});
     env_.RunUntilIdle();
   }
   void Truncate(std::uint64_t lsn) {

@@ -9,30 +9,30 @@ namespace quorate::log {
 namespace {
 
 // The identity of a replica is only written or deleted together with its configuration.
-std::vector<PartitionId> ListChangedMembers(const kv::WriteBatch& batch) {
-  std::vector<PartitionId> partitions;
+std::vector<StorageId> ListChangedMembers(const kv::WriteBatch& batch) {
+  std::vector<StorageId> storage_ids;
   for (const kv::WriteBatch::Change& change : batch.changes()) {
     if (change.family != kv::Family::kRaft) {
       continue;
     }
     const Result<internal::ParsedRecordKey> key = internal::ParseRecordKey(change.key);
     if (key && key->kind == static_cast<char>(internal::RecordKind::kConfState)) {
-      partitions.push_back(key->partition);
+      storage_ids.push_back(key->storage_id);
     }
   }
-  return partitions;
+  return storage_ids;
 }
 
 class MemberWatch final : public kv::Store {
  public:
-  MemberWatch(std::unique_ptr<kv::Store> store, std::function<void(PartitionId)> changed)
+  MemberWatch(std::unique_ptr<kv::Store> store, std::function<void(StorageId)> changed)
       : store_(std::move(store)), changed_(std::move(changed)) {}
 
   Status Write(kv::WriteBatch batch, kv::WriteOptions options) override {
-    const std::vector<PartitionId> partitions = ListChangedMembers(batch);
+    const std::vector<StorageId> storage_ids = ListChangedMembers(batch);
     Status written = store_->Write(std::move(batch), options);
-    for (const PartitionId partition : partitions) {
-      changed_(partition);
+    for (const StorageId storage_id : storage_ids) {
+      changed_(storage_id);
     }
     return written;
   }
@@ -53,13 +53,13 @@ class MemberWatch final : public kv::Store {
 
  private:
   const std::unique_ptr<kv::Store> store_;
-  const std::function<void(PartitionId)> changed_;
+  const std::function<void(StorageId)> changed_;
 };
 
 }  // namespace
 
 std::unique_ptr<kv::Store> WatchMembers(std::unique_ptr<kv::Store> store,
-                                        std::function<void(PartitionId)> changed) {
+                                        std::function<void(StorageId)> changed) {
   return std::make_unique<MemberWatch>(std::move(store), std::move(changed));
 }
 

@@ -403,7 +403,7 @@ TEST_F(SoleVoterDeliveryTest, GathersNothing) {
   Append(3);
   cluster_.Run(kLeader, [&] { machine().ApplySome(1); });
   cluster_.Run(kLeader, [&] { cluster_.replica(kLeader)->Stop([] {}); });
-  const log::StoredLog stored = cluster_.logs(kLeader).Load(Cluster::kPartition).value();
+  const log::StoredLog stored = cluster_.logs(kLeader).Load(Cluster::kStorageId).value();
   ASSERT_GT(stored.hard_state.commit, machine().applied().lsn);
   cluster_.Crash(kLeader, 1000);
   observer_.leading.clear();

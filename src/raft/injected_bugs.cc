@@ -22,7 +22,7 @@ void Replica::PersistWrongly(log::PersistRequest request, consensus::Ready& read
   }
   const auto persist_apart = [this, apart] {
     if (apart) {
-      logs_.Persist({.partition = partition_, .hard_state = apart, .must_sync = false}, strand_,
+      logs_.Persist({.storage_id = storage_id_, .hard_state = apart, .must_sync = false}, strand_,
                     [] {});
     }
   };

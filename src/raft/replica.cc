@@ -17,11 +17,11 @@ env::Counter& DroppedCounter(env::Metrics& metrics, const char* reason) {
                             {{"reason", reason}});
 }
 
-consensus::LogSink EngineLog(env::Logger& logger, PartitionId partition) {
-  return [&logger, partition](consensus::LogLevel level, std::string_view text) {
+consensus::LogSink EngineLog(env::Logger& logger, StorageId storage_id) {
+  return [&logger, storage_id](consensus::LogLevel level, std::string_view text) {
     const bool grave = level <= consensus::LogLevel::kError;
     logger.Log(grave ? env::Severity::kWarning : env::Severity::kDebug, "consensus engine",
-               {{"partition", partition.value}, {"note", text}});
+               {{"partition", PartitionOf(storage_id).value}, {"note", text}});
   };
 }
 
@@ -46,9 +46,9 @@ Status CheckConfKnown(const log::StoredLog& stored, bool alone) {
 
 }  // namespace
 
-Replica::Replica(PartitionId partition, const Environment& environment,
+Replica::Replica(StorageId storage_id, const Environment& environment,
                  const ReplicaOptions& options)
-    : partition_(partition),
+    : storage_id_(storage_id),
       strand_(environment.strand),
       logs_(environment.logs),
       transport_(environment.transport),
@@ -65,7 +65,7 @@ Replica::Replica(PartitionId partition, const Environment& environment,
                                                          "Replicas fenced since the start.", {})},
       on_behind_(environment.on_behind),
       is_connected_(environment.is_connected),
-      view_(partition, environment.logs),
+      view_(storage_id, environment.logs),
       reads_(std::to_string(random_.Next()) + "-" + std::to_string(random_.Next()), options.reads,
              options.testing),
       window_(options.unapplied_bytes_max,
@@ -103,7 +103,7 @@ Status Replica::Start(log::StateMachine& machine, const log::StoredLog& stored, 
 // The engine begins where both the machine's state and the stored configuration are known, and
 // hands out again what comes after; Deliver() keeps from the machine what it has.
 Status Replica::Open(const log::StoredLog& stored, Position applied) {
-  QUORATE_TRY(logs_.CheckContinues(partition_, stored, applied));
+  QUORATE_TRY(logs_.CheckContinues(storage_id_, stored, applied));
   consensus::ConfState conf = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
   identity_ = stored.identity;
   consensus::HardState hard_state = stored.hard_state;
@@ -137,7 +137,7 @@ Status Replica::Open(const log::StoredLog& stored, Position applied) {
       .announce_commits = false,
       .seed = options_.seed,
       .testing = options_.testing.engine};
-  node_ = QUORATE_TRY(consensus::RawNode::Open(options, view_, EngineLog(logger_, partition_)));
+  node_ = QUORATE_TRY(consensus::RawNode::Open(options, view_, EngineLog(logger_, storage_id_)));
   return Ok();
 }
 
@@ -163,7 +163,7 @@ void Replica::Stop(Callback<> done) {
   // An empty request completes after the unsynced ones before it, which have no completion. The
   // next replica of this partition must not read its log while they are on their way.
   ++writes_under_way_;
-  logs_.Persist({.partition = partition_, .must_sync = false}, strand_,
+  logs_.Persist({.storage_id = storage_id_, .must_sync = false}, strand_,
                 [this, alive = std::weak_ptr(alive_)] {
                   if (!alive.expired()) {
                     OnPersisted();
@@ -189,7 +189,7 @@ void Replica::Fence(const Error& reason) {
   burst_ = {};
   members_.DropCommitted();
   counters_.fences.Add();
-  logger_.Fail("replica fenced", {{"partition", partition_.value},
+  logger_.Fail("replica fenced", {{"partition", PartitionOf(storage_id_).value},
                                   {"replica", identity_.replica.value},
                                   {"reason", fenced_->ToString()}});
   reads_.FailAll(Error(Code::kUnavailable, "replica is fenced: " + fenced_->message()));
@@ -329,7 +329,7 @@ Status Replica::ApplyConfChanges(Lsn upto) {
     Result<consensus::ConfState> conf = node_->ApplyConfChange(change->type, change->data);
     if (conf) {
       members_.Apply(std::move(*conf));
-      logger_.Info("configuration changed", {{"partition", partition_.value},
+      logger_.Info("configuration changed", {{"partition", PartitionOf(storage_id_).value},
                                              {"lsn", change->lsn.value},
                                              {"configuration", members_.conf().ToString()}});
       machine_->OnReconfigured();
@@ -349,7 +349,7 @@ void Replica::SaveConfState(Lsn lsn) {
     return;
   }
   hard_written_ = hard_state_;
-  logs_.SaveConfState(partition_, hard_written_, members_.conf().Encode(), lsn);
+  logs_.SaveConfState(storage_id_, hard_written_, members_.conf().Encode(), lsn);
   members_.NoteSaved(lsn);
 }
 
@@ -445,7 +445,7 @@ void Replica::Step(const Message& message) {
     return;
   }
   // A well-formed lie about the sender could fence us, so what the transport knows must fit.
-  if (message.partition != partition_ || message.to != identity_.replica ||
+  if (message.partition != PartitionOf(storage_id_) || message.to != identity_.replica ||
       message.from == identity_.replica || header->from != message.from ||
       header->to != message.to) {
     counters_.dropped_foreign.Add();

@@ -112,7 +112,7 @@ class Replica final : public log::LogManager {
   };
 
   // The partition was bootstrapped in `logs`.
-  Replica(PartitionId partition, const Environment& environment, const ReplicaOptions& options);
+  Replica(StorageId storage_id, const Environment& environment, const ReplicaOptions& options);
 
   // REQUIRES: Stop() has finished, or a test simulates a crash. Later completions of writes have no
   // effect.
@@ -258,7 +258,7 @@ class Replica final : public log::LogManager {
   void PersistWrongly(log::PersistRequest request, consensus::Ready& ready)
       QUORATE_REQUIRES(strand_);
 
-  const PartitionId partition_;
+  const StorageId storage_id_;
   env::Strand& strand_;
   log::LogStore& logs_;
   Transport& transport_;

@@ -22,13 +22,13 @@ void Replica::Compact(Lsn lsn) {
   const Result<Term> term = view_.TermAt(upto);
   if (!term) {
     // A damaged entry that everybody has applied harms nobody. The next round cuts elsewhere.
-    logger_.Warn("log not cut",
-                 {{"partition", partition_.value}, {"reason", term.error().ToString()}});
+    logger_.Warn("log not cut", {{"partition", PartitionOf(storage_id_).value},
+                                 {"reason", term.error().ToString()}});
     view_.ForgetReadError();
     return;
   }
   const Position position{.lsn = upto, .term = *term};
-  logs_.TruncatePrefix(partition_, position);
+  logs_.TruncatePrefix(storage_id_, position);
   view_.Truncated(position);
 }
 

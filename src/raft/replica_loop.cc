@@ -105,7 +105,7 @@ void Replica::Send(std::vector<consensus::OutgoingMessage> messages) {
       FenceOnError(node_->ReportSnapshot(message.to, /*failed=*/true));  // Too old meanwhile.
       continue;
     }
-    transport_.Send({.partition = partition_,
+    transport_.Send({.partition = PartitionOf(storage_id_),
                      .from = identity_.replica,
                      .to = message.to,
                      .bytes = std::move(message.bytes),
@@ -134,7 +134,7 @@ bool Replica::MustWriteHardState(const consensus::Ready& ready) const {
 // Entries and hard state of one ready are one request: a replica never restarts with the one and
 // without the other.
 void Replica::Persist(consensus::Ready& ready) {
-  log::PersistRequest request{.partition = partition_, .must_sync = ready.must_sync};
+  log::PersistRequest request{.storage_id = storage_id_, .must_sync = ready.must_sync};
   const consensus::HardState before = hard_state_;
   hard_state_ = ready.hard_state.value_or(hard_state_);
   if (hard_state_.term != before.term || hard_state_.vote != before.vote) {

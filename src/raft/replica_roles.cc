@@ -55,8 +55,9 @@ void Replica::Resign() {
   if (!running() || !hand_over_.Resign()) {
     return;
   }
-  logger_.Warn("replica resigned: it stores and votes, and will not lead",
-               {{"partition", partition_.value}, {"replica", identity_.replica.value}});
+  logger_.Warn(
+      "replica resigned: it stores and votes, and will not lead",
+      {{"partition", PartitionOf(storage_id_).value}, {"replica", identity_.replica.value}});
   ScheduleDrain();
 }
 

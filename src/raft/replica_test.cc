@@ -85,7 +85,7 @@ TEST_F(SoleVoterTest, ABurstSharesOneSync) {
 
 TEST_F(SoleVoterTest, ACommitIsWrittenWithAChangeOfTheConfigurationNotForItsOwnSake) {
   const auto written = [&] {
-    return cluster_.logs(kOne).Load(Cluster::kPartition)->hard_state.commit;
+    return cluster_.logs(kOne).Load(Cluster::kStorageId)->hard_state.commit;
   };
   Start();
   const Lsn before = written();
@@ -137,7 +137,7 @@ TEST(FollowerTest, WhatWasAppliedBeforeARestartIsWrittenAsCommittedWithTheNextCh
   cluster.Settle();
   append();
   cluster.Heartbeat(kOne);
-  const auto stored = [&] { return cluster.logs(kFollower).Load(Cluster::kPartition).value(); };
+  const auto stored = [&] { return cluster.logs(kFollower).Load(Cluster::kStorageId).value(); };
   EXPECT_EQ(cluster.machine(kFollower).applied().lsn, Lsn{7});
   EXPECT_LT(stored().hard_state.commit, Lsn{7});
   cluster.Crash(kFollower, 1000);
@@ -309,12 +309,12 @@ TEST_F(SoleVoterTest, StopWaitsForUnsyncedRecords) {
   cluster_.disk(kOne).Open();
   cluster_.env().RunUntilIdle();
   EXPECT_TRUE(stopped);
-  EXPECT_EQ(cluster_.logs(kOne).Load(Cluster::kPartition)->truncated.lsn, Lsn{7});
+  EXPECT_EQ(cluster_.logs(kOne).Load(Cluster::kStorageId)->truncated.lsn, Lsn{7});
 }
 
 // As early versions of log::LocalLog left it: they cut the log and wrote no configuration.
 void CutWithoutConfiguration(Cluster& cluster, ReplicaId id) {
-  cluster.logs(id).TruncatePrefix(Cluster::kPartition, {.lsn = Lsn{7}, .term = Term{2}});
+  cluster.logs(id).TruncatePrefix(Cluster::kStorageId, {.lsn = Lsn{7}, .term = Term{2}});
   cluster.env().RunUntilIdle();
   cluster.Crash(id, cluster.store(id).unsynced());
 }
@@ -360,7 +360,7 @@ TEST_F(SoleVoterTest, StateBeyondTheLogIsCorruption) {
   env::NullLogger logger;
   env::FakeMetrics metrics;
   const std::unique_ptr<env::Strand> strand = cluster_.env().NewStrand();
-  Replica other(Cluster::kPartition,
+  Replica other(Cluster::kStorageId,
                 {.strand = *strand,
                  .logs = cluster_.logs(kOne),
                  .transport = cluster_.network().transport(),
@@ -369,7 +369,7 @@ TEST_F(SoleVoterTest, StateBeyondTheLogIsCorruption) {
                  .metrics = metrics},
                 {});
 
-  const log::StoredLog stored = cluster_.logs(kOne).Load(Cluster::kPartition).value();
+  const log::StoredLog stored = cluster_.logs(kOne).Load(Cluster::kStorageId).value();
   std::vector<std::string> codes;
   strand->Post([&] {
     for (const Position applied : {Position{Lsn{900}, Term{2}}, Position{Lsn{7}, Term{9}}}) {

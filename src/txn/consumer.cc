@@ -61,7 +61,7 @@ Status CheckConsumerName(std::string_view name) {
 Result<Consumer> FindConsumer(const Snapshot& snapshot, RepositoryId repository,
                               std::string_view name) {
   const auto bytes = QUORATE_TRY(snapshot.view().Get(
-      kv::Family::kState, internal::ConsumerKey(snapshot.partition(), repository, name)));
+      kv::Family::kState, internal::ConsumerKey(snapshot.storage_id(), repository, name)));
   if (!bytes) {
     return Error(Code::kNotFound, fmt::format("there is no consumer {}", Printable(name)));
   }
@@ -78,11 +78,11 @@ Result<Consumer> FindFollowingConsumer(const Snapshot& snapshot, RepositoryId re
 }
 
 Result<std::vector<Consumer>> ListConsumers(const Snapshot& snapshot, RepositoryId repository) {
-  return ListBelow(snapshot, internal::ConsumerKey(snapshot.partition(), repository, ""));
+  return ListBelow(snapshot, internal::ConsumerKey(snapshot.storage_id(), repository, ""));
 }
 
 Result<std::vector<Consumer>> ListConsumers(const Snapshot& snapshot) {
-  return ListBelow(snapshot, internal::ConsumersPrefix(snapshot.partition()));
+  return ListBelow(snapshot, internal::ConsumersPrefix(snapshot.storage_id()));
 }
 
 Result<std::uint64_t> LagOf(const Consumer& consumer, const Snapshot& snapshot) {

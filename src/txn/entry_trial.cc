@@ -6,8 +6,8 @@
 
 namespace quorate::txn {
 
-EntryTrial::EntryTrial(PartitionId partition, const kv::Reader& store, Position applied)
-    : state_(std::make_unique<internal::StateBatch>(partition, store)), last_(applied) {
+EntryTrial::EntryTrial(StorageId storage_id, const kv::Reader& store, Position applied)
+    : state_(std::make_unique<internal::StateBatch>(storage_id, store)), last_(applied) {
 }
 
 EntryTrial::~EntryTrial() = default;

@@ -19,7 +19,7 @@ class StateBatch;
 class EntryTrial {
  public:
   // `store` outlives it. Its state of `partition` has the entries up to `applied`.
-  EntryTrial(PartitionId partition, const kv::Reader& store, Position applied);
+  EntryTrial(StorageId storage_id, const kv::Reader& store, Position applied);
   ~EntryTrial();
 
   EntryTrial(const EntryTrial&) = delete;

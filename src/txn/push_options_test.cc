@@ -70,7 +70,7 @@ class PushOptionsTest : public ::testing::Test {
 
   // How many values of the state contain `text`.
   int Copies(const std::string& text) {
-    const std::string prefix = internal::PartitionPrefix(World::kPartition);
+    const std::string prefix = internal::PartitionPrefix(World::kStorageId);
     const Snapshot now = Now();
     int copies = 0;
     for (const auto at =

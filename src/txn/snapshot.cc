@@ -44,20 +44,20 @@ Result<RefEvent> RefEventOf(std::string_view key, std::string_view bytes) {
 }
 
 // The events of references by one entry, the last one first.
-std::unique_ptr<kv::Iterator> IterateEntry(const kv::Reader& view, PartitionId partition,
+std::unique_ptr<kv::Iterator> IterateEntry(const kv::Reader& view, StorageId storage_id,
                                            RepositoryId repository, Lsn lsn) {
   const std::string prefix =
-      internal::HistoryOf(partition, internal::History::kRefs, repository, lsn);
+      internal::HistoryOf(storage_id, internal::History::kRefs, repository, lsn);
   return view.NewIterator(Family::kState, prefix, internal::PrefixEnd(prefix));
 }
 
 // Calls `visit` for the events of entries up to `newest`, newest first, until it returns false.
-Status WalkEvents(const kv::Reader& view, PartitionId partition, internal::History history,
+Status WalkEvents(const kv::Reader& view, StorageId storage_id, internal::History history,
                   RepositoryId repository, Lsn newest,
                   const std::function<Result<bool>(std::string_view, std::string_view)>& visit) {
-  const std::string prefix = internal::HistoryPrefix(partition, history, repository);
+  const std::string prefix = internal::HistoryPrefix(storage_id, history, repository);
   const auto it =
-      view.NewIterator(Family::kState, internal::HistoryOf(partition, history, repository, newest),
+      view.NewIterator(Family::kState, internal::HistoryOf(storage_id, history, repository, newest),
                        internal::PrefixEnd(prefix));
   for (; it->Valid(); it->Next()) {
     const bool more = QUORATE_TRY(visit(it->key(), it->value()));
@@ -70,23 +70,23 @@ Status WalkEvents(const kv::Reader& view, PartitionId partition, internal::Histo
 
 }  // namespace
 
-Result<Snapshot> Snapshot::Take(PartitionId partition, const kv::Store& store) {
+Result<Snapshot> Snapshot::Take(StorageId storage_id, const kv::Store& store) {
   std::shared_ptr<const kv::Snapshot> view = store.TakeSnapshot();
-  const Position applied = QUORATE_TRY(internal::ReadApplied(partition, *view));
-  return Snapshot(partition, std::move(view), applied, nullptr);
+  const Position applied = QUORATE_TRY(internal::ReadApplied(storage_id, *view));
+  return Snapshot(storage_id, std::move(view), applied, nullptr);
 }
 
-Result<Snapshot> Snapshot::Take(PartitionId partition, const kv::Store& store,
+Result<Snapshot> Snapshot::Take(StorageId storage_id, const kv::Store& store,
                                 const internal::AppliedPosition& applied) {
   std::optional<internal::AppliedPosition::Known> known = applied.Read();
   if (!known) {
-    return Take(partition, store);
+    return Take(storage_id, store);
   }
   std::shared_ptr<const kv::Snapshot> view = store.TakeSnapshot();
   if (!applied.Holds(*known)) {  // A write is under way, and the view may or may not contain it.
-    return Take(partition, store);
+    return Take(storage_id, store);
   }
-  return Snapshot(partition, std::move(view), known->applied, std::move(known->repository));
+  return Snapshot(storage_id, std::move(view), known->applied, std::move(known->repository));
 }
 
 Result<std::optional<RepositoryInfo>> Snapshot::FindRepository(RepositoryId repository) const {
@@ -94,7 +94,7 @@ Result<std::optional<RepositoryInfo>> Snapshot::FindRepository(RepositoryId repo
     return std::optional(*repository_);
   }
   const auto bytes =
-      QUORATE_TRY(view_->Get(Family::kState, internal::RepositoryKey(partition_, repository)));
+      QUORATE_TRY(view_->Get(Family::kState, internal::RepositoryKey(storage_id_, repository)));
   if (!bytes) {
     return std::optional<RepositoryInfo>();
   }
@@ -105,7 +105,7 @@ Result<std::optional<RepositoryInfo>> Snapshot::FindRepository(RepositoryId repo
 Result<std::optional<RefValue>> Snapshot::FindRef(RepositoryId repository,
                                                   std::string_view name) const {
   const auto bytes =
-      QUORATE_TRY(view_->Get(Family::kState, internal::RefKey(partition_, repository, name)));
+      QUORATE_TRY(view_->Get(Family::kState, internal::RefKey(storage_id_, repository, name)));
   if (!bytes) {
     return std::optional<RefValue>();
   }
@@ -121,7 +121,7 @@ Status Snapshot::ForEachRef(RepositoryId repository, std::string_view prefix,
 Status Snapshot::ForEachRefIn(RepositoryId repository, const RefRange& range,
                               const std::function<bool(const Ref&)>& visit) const {
   const auto key_of = [&](std::string_view name) {
-    return internal::RefKey(partition_, repository, name);
+    return internal::RefKey(storage_id_, repository, name);
   };
   const std::string first = key_of(std::max(range.prefix, range.first));
   std::string end = internal::PrefixEnd(key_of(range.prefix));
@@ -145,7 +145,7 @@ Status Snapshot::ForEachRefIn(RepositoryId repository, const RefRange& range,
 Result<std::vector<std::string>> Snapshot::FindConfig(RepositoryId repository,
                                                       std::string_view name) const {
   const auto bytes =
-      QUORATE_TRY(view_->Get(Family::kState, internal::ConfigKey(partition_, repository, name)));
+      QUORATE_TRY(view_->Get(Family::kState, internal::ConfigKey(storage_id_, repository, name)));
   if (!bytes) {
     return std::vector<std::string>();
   }
@@ -154,7 +154,7 @@ Result<std::vector<std::string>> Snapshot::FindConfig(RepositoryId repository,
 
 Status Snapshot::ForEachConfig(RepositoryId repository, std::string_view prefix,
                                const std::function<bool(const git::ConfigEntry&)>& visit) const {
-  return Walk(*view_, internal::ConfigKey(partition_, repository, prefix),
+  return Walk(*view_, internal::ConfigKey(storage_id_, repository, prefix),
               [&](std::string_view key, std::string_view bytes) -> Result<bool> {
                 git::ConfigEntry entry{.name = std::string(internal::NameOfConfigKey(key)),
                                        .values = {}};
@@ -164,7 +164,7 @@ Status Snapshot::ForEachConfig(RepositoryId repository, std::string_view prefix,
 }
 
 Result<std::optional<std::string>> Snapshot::FindKey(std::string_view key) const {
-  const auto bytes = QUORATE_TRY(view_->Get(Family::kState, internal::UserKey(partition_, key)));
+  const auto bytes = QUORATE_TRY(view_->Get(Family::kState, internal::UserKey(storage_id_, key)));
   if (!bytes) {
     return std::optional<std::string>();
   }
@@ -177,18 +177,18 @@ Status Snapshot::ForEachKey(
     const std::function<bool(std::string_view key, std::string_view value)>& visit,
     std::string_view first) const {
   return Walk(
-      *view_, internal::UserKey(partition_, prefix),
+      *view_, internal::UserKey(storage_id_, prefix),
       [&](std::string_view key, std::string_view bytes) -> Result<bool> {
         const std::string value = QUORATE_TRY(internal::DecodeKeyValue(bytes));
         return visit(internal::NameOfUserKey(key), value);
       },
-      internal::UserKey(partition_, first));
+      internal::UserKey(storage_id_, first));
 }
 
 // Calls `visit` for the events of entries up to `newest`, newest first, until it returns false.
 Status Snapshot::WalkHistory(RepositoryId repository, Lsn newest,
                              const std::function<bool(RefEvent)>& visit) const {
-  return WalkEvents(*view_, partition_, internal::History::kRefs, repository, newest,
+  return WalkEvents(*view_, storage_id_, internal::History::kRefs, repository, newest,
                     [&](std::string_view key, std::string_view bytes) -> Result<bool> {
                       RefEvent event = QUORATE_TRY(RefEventOf(key, bytes));
                       return visit(std::move(event));
@@ -234,14 +234,14 @@ Result<std::vector<RefEvent>> Snapshot::EventsFrom(RepositoryId repository, Lsn 
                                                    std::uint32_t first,
                                                    std::size_t count_max) const {
   std::vector<RefEvent> events;
-  const auto newest = IterateEntry(*view_, partition_, repository, lsn);
+  const auto newest = IterateEntry(*view_, storage_id_, repository, lsn);
   if (!newest->Valid() || count_max == 0) {
     QUORATE_TRY(newest->status());
     return events;
   }
   const std::uint64_t end = QUORATE_TRY(RefEventOf(newest->key(), newest->value())).index + 1ULL;
   const auto key_of = [&](std::uint64_t index) {
-    return internal::HistoryKey(partition_, internal::History::kRefs, repository, lsn,
+    return internal::HistoryKey(storage_id_, internal::History::kRefs, repository, lsn,
                                 static_cast<std::uint32_t>(index));
   };
   for (std::uint64_t from = first; events.empty() && from < end;) {
@@ -260,12 +260,12 @@ Result<std::vector<RefEvent>> Snapshot::EventsFrom(RepositoryId repository, Lsn 
 
 Result<std::vector<std::string>> Snapshot::PushOptionsOf(RepositoryId repository, Lsn lsn) const {
   const auto bytes = QUORATE_TRY(
-      view_->Get(Family::kState, internal::PushOptionsKey(partition_, repository, lsn)));
+      view_->Get(Family::kState, internal::PushOptionsKey(storage_id_, repository, lsn)));
   if (bytes) {
     return internal::DecodePushOptions(*bytes);
   }
   // An entry of format 1 leaves a copy in each event.
-  const auto it = IterateEntry(*view_, partition_, repository, lsn);
+  const auto it = IterateEntry(*view_, storage_id_, repository, lsn);
   if (it->Valid()) {
     return internal::DecodePushOptionsOfEvent(it->value());
   }
@@ -283,28 +283,28 @@ Result<std::vector<ConfigEvent>> Snapshot::ConfigEventsOf(RepositoryId repositor
     events.push_back(QUORATE_TRY(internal::DecodeConfigEvent(at, bytes)));
     return true;
   };
-  QUORATE_TRY(WalkEvents(*view_, partition_, internal::History::kConfig, repository, lsn, add));
+  QUORATE_TRY(WalkEvents(*view_, storage_id_, internal::History::kConfig, repository, lsn, add));
   return events;
 }
 
 Result<std::vector<LfsEvent>> Snapshot::LfsEventsOf(Lsn lsn) const {
   std::vector<LfsEvent> events;
-  QUORATE_TRY(
-      Walk(*view_,
-           internal::HistoryOf(partition_, internal::History::kLfs, internal::kWholePartition, lsn),
-           [&](std::string_view, std::string_view bytes) -> Result<bool> {
-             events.push_back(QUORATE_TRY(internal::DecodeLfsEvent(lsn, bytes)));
-             return true;
-           }));
+  QUORATE_TRY(Walk(
+      *view_,
+      internal::HistoryOf(storage_id_, internal::History::kLfs, internal::kWholePartition, lsn),
+      [&](std::string_view, std::string_view bytes) -> Result<bool> {
+        events.push_back(QUORATE_TRY(internal::DecodeLfsEvent(lsn, bytes)));
+        return true;
+      }));
   return events;
 }
 
 Result<bool> Snapshot::HasHadLfsFiles() const {
-  return QUORATE_TRY(view_->Get(Family::kState, internal::LfsUseKey(partition_))).has_value();
+  return QUORATE_TRY(view_->Get(Family::kState, internal::LfsUseKey(storage_id_))).has_value();
 }
 
 Result<Lsn> Snapshot::LfsVersion() const {
-  const auto bytes = QUORATE_TRY(view_->Get(Family::kState, internal::LfsVersionKey(partition_)));
+  const auto bytes = QUORATE_TRY(view_->Get(Family::kState, internal::LfsVersionKey(storage_id_)));
   return bytes ? internal::DecodeLsn(*bytes) : Result<Lsn>(Lsn{});
 }
 
@@ -320,8 +320,8 @@ Result<std::optional<Lsn>> Snapshot::FindNewestChange(RepositoryId repository, L
     const RepositoryId owner =
         history == internal::History::kLfs ? internal::kWholePartition : repository;
     const auto it =
-        view_->NewIterator(Family::kState, internal::HistoryOf(partition_, history, owner, last),
-                           internal::HistoryOf(partition_, history, owner, after));
+        view_->NewIterator(Family::kState, internal::HistoryOf(storage_id_, history, owner, last),
+                           internal::HistoryOf(storage_id_, history, owner, after));
     if (it->Valid()) {
       newest = std::max(newest, std::optional(QUORATE_TRY(LsnOf(it->key()))));
     }
@@ -361,8 +361,8 @@ Result<std::optional<Lsn>> Snapshot::FindEpochStart(std::uint64_t epoch) const {
     first = std::min(first.value_or(lsn), lsn);
     return true;
   };
-  QUORATE_TRY(Walk(*view_, internal::EpochPrefix(partition_), visit,
-                   internal::EpochKey(partition_, epoch)));
+  QUORATE_TRY(Walk(*view_, internal::EpochPrefix(storage_id_), visit,
+                   internal::EpochKey(storage_id_, epoch)));
   return first;
 }
 
@@ -383,7 +383,7 @@ Result<std::optional<CommittedTransaction>> Snapshot::FindTransaction(std::strin
   const std::uint64_t oldest = internal::OldestGeneration(applied_.lsn);
   for (std::uint64_t generation = internal::GenerationOf(applied_.lsn);; --generation) {
     const auto bytes = QUORATE_TRY(
-        view_->Get(Family::kState, internal::TransactionKey(partition_, generation, id)));
+        view_->Get(Family::kState, internal::TransactionKey(storage_id_, generation, id)));
     if (bytes) {
       CommittedTransaction transaction = QUORATE_TRY(internal::DecodeTransaction(*bytes));
       return std::optional(std::move(transaction));
@@ -400,16 +400,16 @@ Lsn Snapshot::TransactionsKnownFrom() const {
 }
 
 Result<Lsn> Snapshot::ObjectsDurable() const {
-  return internal::ReadObjectsDurable(partition_, *view_);
+  return internal::ReadObjectsDurable(storage_id_, *view_);
 }
 
 Result<std::uint64_t> Snapshot::HistoryHash() const {
-  return internal::ReadHistoryHash(partition_, *view_);
+  return internal::ReadHistoryHash(storage_id_, *view_);
 }
 
 Result<std::uint64_t> Snapshot::CountTransactions() const {
   std::uint64_t count = 0;
-  QUORATE_TRY(Walk(*view_, internal::TransactionsPrefix(partition_),
+  QUORATE_TRY(Walk(*view_, internal::TransactionsPrefix(storage_id_),
                    [&](std::string_view, std::string_view) -> Result<bool> {
                      ++count;
                      return true;
@@ -420,8 +420,8 @@ Result<std::uint64_t> Snapshot::CountTransactions() const {
 Status ForEachTransactionId(
     const Snapshot& snapshot,
     const std::function<void(std::string_view id, const CommittedTransaction&)>& visit) {
-  const std::size_t id_at = internal::TransactionKey(snapshot.partition(), 0, "").size();
-  return Walk(snapshot.view(), internal::TransactionsPrefix(snapshot.partition()),
+  const std::size_t id_at = internal::TransactionKey(snapshot.storage_id(), 0, "").size();
+  return Walk(snapshot.view(), internal::TransactionsPrefix(snapshot.storage_id()),
               [&](std::string_view key, std::string_view value) -> Result<bool> {
                 visit(key.substr(std::min(id_at, key.size())),
                       QUORATE_TRY(internal::DecodeTransaction(value)));
@@ -435,8 +435,8 @@ Status ForEachTransaction(const Snapshot& snapshot,
       snapshot, [&visit](std::string_view, const CommittedTransaction& one) { visit(one); });
 }
 
-void EraseState(PartitionId partition, kv::WriteBatch& batch) {
-  std::string first = internal::PartitionPrefix(partition);
+void EraseState(StorageId storage_id, kv::WriteBatch& batch) {
+  std::string first = internal::PartitionPrefix(storage_id);
   std::string last = internal::PrefixEnd(first);
   batch.DeleteRange(Family::kState, std::move(first), std::move(last));
 }

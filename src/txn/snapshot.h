@@ -108,18 +108,18 @@ struct CommittedTransaction {
 class Snapshot {
  public:
   // A view of everything that is applied in `store` now. kCorruption, kInternal.
-  static Result<Snapshot> Take(PartitionId partition, const kv::Store& store);
+  static Result<Snapshot> Take(StorageId storage_id, const kv::Store& store);
   // Takes a snapshot with fewer reads: `applied` knows some of the answers. It must belong to this
   // partition and store.
-  static Result<Snapshot> Take(PartitionId partition, const kv::Store& store,
+  static Result<Snapshot> Take(StorageId storage_id, const kv::Store& store,
                                const internal::AppliedPosition& applied);
 
   // Only a position, of the snapshot that a transaction has on another node. Nothing can be read.
-  static Snapshot WithoutView(PartitionId partition, Lsn lsn) {
-    return {partition, nullptr, Position{.lsn = lsn, .term = {}}, nullptr};
+  static Snapshot WithoutView(StorageId storage_id, Lsn lsn) {
+    return {storage_id, nullptr, Position{.lsn = lsn, .term = {}}, nullptr};
   }
 
-  PartitionId partition() const { return partition_; }
+  StorageId storage_id() const { return storage_id_; }
   // The newest entry it contains.
   Lsn lsn() const { return applied_.lsn; }
   Position position() const { return applied_; }
@@ -189,9 +189,9 @@ class Snapshot {
   Result<std::uint64_t> CountTransactions() const;
 
  private:
-  Snapshot(PartitionId partition, std::shared_ptr<const kv::Snapshot> view, Position applied,
+  Snapshot(StorageId storage_id, std::shared_ptr<const kv::Snapshot> view, Position applied,
            std::shared_ptr<const RepositoryInfo> repository)
-      : partition_(partition),
+      : storage_id_(storage_id),
         view_(std::move(view)),
         applied_(applied),
         repository_(std::move(repository)) {}
@@ -201,7 +201,7 @@ class Snapshot {
   Result<std::optional<Lsn>> FindNewestChange(RepositoryId repository, Lsn after, Lsn last,
                                               ChangeKinds kinds) const;
 
-  PartitionId partition_;
+  StorageId storage_id_;
   std::shared_ptr<const kv::Snapshot> view_;
   Position applied_;
   std::shared_ptr<const RepositoryInfo> repository_;  // One that the view has; or null.
@@ -211,6 +211,6 @@ class Snapshot {
 inline constexpr std::uint64_t kTransactionIdsKept = 16384;
 
 // Adds the removal of everything that this module stores of a partition.
-void EraseState(PartitionId partition, kv::WriteBatch& batch);
+void EraseState(StorageId storage_id, kv::WriteBatch& batch);
 
 }  // namespace quorate::txn

@@ -25,17 +25,18 @@ namespace {
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
 
-void PutRef(kv::Store& store, PartitionId partition, const std::string& name, char value) {
+void PutRef(kv::Store& store, StorageId storage_id, const std::string& name, char value) {
   kv::WriteBatch batch;
-  batch.Put(kv::Family::kState, internal::RefKey(partition, kTestRepo, name),
+  batch.Put(kv::Family::kState, internal::RefKey(storage_id, kTestRepo, name),
             internal::EncodeRefValue(ValueOf(value)));
   ASSERT_TRUE(store.Write(std::move(batch), {}));
 }
 
-void PutKey(kv::Store& store, PartitionId partition, const std::string& key,
+void PutKey(kv::Store& store, StorageId storage_id, const std::string& key,
             const std::string& value) {
   kv::WriteBatch batch;
-  batch.Put(kv::Family::kState, internal::UserKey(partition, key), internal::EncodeKeyValue(value));
+  batch.Put(kv::Family::kState, internal::UserKey(storage_id, key),
+            internal::EncodeKeyValue(value));
   ASSERT_TRUE(store.Write(std::move(batch), {}));
 }
 
@@ -109,11 +110,11 @@ class CountingStore final : public kv::Store {
 
 TEST(SnapshotTest, ReferencesAreVisitedInOrderUntilToldToStop) {
   kv::MemoryStore store;
-  EXPECT_THAT(Visited(Snapshot::Take(kTestPartition, store).value(), ""), IsEmpty());
+  EXPECT_THAT(Visited(Snapshot::Take(kTestStorageId, store).value(), ""), IsEmpty());
   for (const char* name : {"refs/tags/v1", "refs/heads/b", "refs/heads/a/x", "refs/heads/a-x"}) {
-    PutRef(store, kTestPartition, name, 'A');
+    PutRef(store, kTestStorageId, name, 'A');
   }
-  const Snapshot snapshot = Snapshot::Take(kTestPartition, store).value();
+  const Snapshot snapshot = Snapshot::Take(kTestStorageId, store).value();
 
   EXPECT_THAT(Visited(snapshot, ""),
               ElementsAre("refs/heads/a-x", "refs/heads/a/x", "refs/heads/b", "refs/tags/v1"));
@@ -126,12 +127,12 @@ TEST(SnapshotTest, ReferencesAreVisitedInOrderUntilToldToStop) {
 TEST(SnapshotTest, PartitionsOfOneStoreDoNotMeet) {
   kv::MemoryStore store;
   for (const std::uint64_t id : {6UL, 7UL, 8UL}) {
-    PutKey(store, PartitionId{id}, "shared", std::to_string(id));
-    PutKey(store, PartitionId{id}, "own" + std::to_string(id), "x");
-    PutRef(store, PartitionId{id}, "refs/heads/main", 'A');
+    PutKey(store, StorageId{id}, "shared", std::to_string(id));
+    PutKey(store, StorageId{id}, "own" + std::to_string(id), "x");
+    PutRef(store, StorageId{id}, "refs/heads/main", 'A');
   }
   const auto look = [&store](std::uint64_t id) {
-    return Snapshot::Take(PartitionId{id}, store).value();
+    return Snapshot::Take(StorageId{id}, store).value();
   };
 
   EXPECT_THAT(KeysBelow(look(7), ""), ElementsAre("own7=x", "shared=7"));
@@ -139,7 +140,7 @@ TEST(SnapshotTest, PartitionsOfOneStoreDoNotMeet) {
   EXPECT_EQ(look(8).FindKey("shared").value(), "8");
 
   kv::WriteBatch erase;
-  EraseState(PartitionId{7}, erase);
+  EraseState(StorageId{7}, erase);
   ASSERT_TRUE(store.Write(std::move(erase), {}));
 
   EXPECT_THAT(KeysBelow(look(7), ""), IsEmpty());
@@ -153,10 +154,10 @@ TEST(SnapshotTest, PartitionsOfOneStoreDoNotMeet) {
 TEST(SnapshotTest, TakingOneReadsOneRecordHoweverMuchThereIs) {
   CountingStore store;
   for (int i = 0; i < 1000; ++i) {
-    PutRef(store.inner, kTestPartition, "refs/heads/" + std::to_string(i), 'A');
+    PutRef(store.inner, kTestStorageId, "refs/heads/" + std::to_string(i), 'A');
   }
 
-  const Snapshot snapshot = Snapshot::Take(kTestPartition, store).value();
+  const Snapshot snapshot = Snapshot::Take(kTestStorageId, store).value();
 
   EXPECT_EQ(store.reads, 1);  // The position.
   EXPECT_EQ(store.writes, 0);
@@ -181,15 +182,15 @@ class MarkedSnapshotTest : public testing::Test {
   }
   void Write(Lsn lsn) {
     kv::WriteBatch batch;
-    batch.Put(kv::Family::kState, internal::AppliedKey(kTestPartition),
+    batch.Put(kv::Family::kState, internal::AppliedKey(kTestStorageId),
               internal::EncodePosition({.lsn = lsn, .term = Term{2}}));
-    batch.Put(kv::Family::kState, internal::RepositoryKey(kTestPartition, kTestRepo),
+    batch.Put(kv::Family::kState, internal::RepositoryKey(kTestStorageId, kTestRepo),
               internal::EncodeRepository(InfoAt(lsn)));
     ASSERT_TRUE(store_.inner.Write(std::move(batch), {}));
   }
 
   void ExpectTaken(Lsn lsn, int reads) {
-    const Snapshot snapshot = Snapshot::Take(kTestPartition, store_, applied_).value();
+    const Snapshot snapshot = Snapshot::Take(kTestStorageId, store_, applied_).value();
     EXPECT_EQ(snapshot.position(), (Position{.lsn = lsn, .term = Term{2}}));
     EXPECT_EQ(snapshot.FindRepository(kTestRepo).value()->ref_version, lsn);
     EXPECT_EQ(store_.reads, reads);
@@ -245,7 +246,7 @@ TEST(SnapshotTest, TheNextChangeIsFoundAcrossGapsOfAnySize) {
          lsn = Lsn{lsn.value + 1 + (prng.OneIn(5) ? prng.Below(1000) : 0)}) {
       const bool config = prng.OneIn(3);
       batch.Put(kv::Family::kState,
-                internal::HistoryKey(kTestPartition,
+                internal::HistoryKey(kTestStorageId,
                                      config ? internal::History::kConfig : internal::History::kRefs,
                                      kTestRepo, lsn, 0),
                 "");
@@ -255,10 +256,10 @@ TEST(SnapshotTest, TheNextChangeIsFoundAcrossGapsOfAnySize) {
     info.id = kTestRepo;
     info.ref_version = *changes.rbegin();
     info.head.symref = "refs/heads/main";
-    batch.Put(kv::Family::kState, internal::RepositoryKey(kTestPartition, kTestRepo),
+    batch.Put(kv::Family::kState, internal::RepositoryKey(kTestStorageId, kTestRepo),
               internal::EncodeRepository(info));
     ASSERT_TRUE(store.Write(std::move(batch), {}));
-    const Snapshot snapshot = Snapshot::Take(kTestPartition, store).value();
+    const Snapshot snapshot = Snapshot::Take(kTestStorageId, store).value();
 
     for (int i = 0; i < 50; ++i) {
       const Lsn after{prng.Below(3100)};

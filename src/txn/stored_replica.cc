@@ -19,7 +19,7 @@ Status ForEachUnapplied(const Snapshot& state, const log::LogStore& logs,
     return visit(entry.lsn, QUORATE_TRY(internal::DecodeRecord(entry.data)));
   };
   QUORATE_TRY(
-      logs.Load(state.partition(), {.applied = state.position(), .durable = state.lsn()}, decode));
+      logs.Load(state.storage_id(), {.applied = state.position(), .durable = state.lsn()}, decode));
   return Ok();
 }
 
@@ -43,7 +43,7 @@ Result<LoggedTransaction> ReadLoggedTransaction(Lsn lsn, std::string_view data) 
 Status InstallLoggedObjects(const Snapshot& state, const log::LogStore& logs,
                             objects::PackInstaller& packs) {
   return internal::RedoStoredObjects(
-      state.partition(),
+      state.storage_id(),
       {.applied = state.position(), .durable = QUORATE_TRY(state.ObjectsDurable())}, logs, packs);
 }
 

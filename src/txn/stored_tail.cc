@@ -58,7 +58,7 @@ void AddToTail(Lsn lsn, const internal::LogRecord& record, StoredTail& tail) {
 StoredTail ReadStoredTail(const Snapshot& state, const log::LogStore& logs,
                           objects::PackInstaller* packs) {
   StoredTail tail{.last = state.position()};
-  EntryTrial trial(state.partition(), state.view(), state.position());
+  EntryTrial trial(state.storage_id(), state.view(), state.position());
   const auto visit = [&](const consensus::Entry& entry) -> Status {
     if (!trial.Fits(entry)) {
       return Error(Code::kCorruption,
@@ -73,7 +73,7 @@ StoredTail ReadStoredTail(const Snapshot& state, const log::LogStore& logs,
     return Ok();
   };
   const Result<log::StoredLog> stored =
-      logs.Load(state.partition(), {.applied = state.position(), .durable = state.lsn()}, visit);
+      logs.Load(state.storage_id(), {.applied = state.position(), .durable = state.lsn()}, visit);
   if (!stored) {
     tail.end = stored.error();
   } else if (stored->truncated.lsn > state.lsn()) {

@@ -43,8 +43,9 @@ TransactionManager::TransactionManager(TransactionManagerDeps deps,
       apply_seconds_(deps_.metrics.GetHistogram("quorate_transaction_apply_seconds",
                                                 "From the commit of an entry to its application.",
                                                 {}, env::LatencyBounds())),
-      consumers_(std::make_unique<internal::ConsumerGauges>(deps_.partition, deps_.metrics)),
-      log_tail_(std::make_unique<internal::LogTail>(deps_.partition, deps_.log_store,
+      consumers_(
+          std::make_unique<internal::ConsumerGauges>(PartitionOf(deps_.storage_id), deps_.metrics)),
+      log_tail_(std::make_unique<internal::LogTail>(deps_.storage_id, deps_.log_store,
                                                     options_.log_bytes_kept)),
       large_(std::make_unique<internal::LargeWork>(
           deps_.strand, deps_.storage, options_.small_bytes_max,
@@ -79,7 +80,7 @@ Status TransactionManager::Open() {
       *large_, std::bind_front(&TransactionManager::Deliver, this));
   apply_ = std::make_shared<internal::ApplyQueue>(
       deps_.strand, deps_.storage, deps_.clock,
-      std::make_shared<internal::Applier>(deps_.partition, deps_.store, deps_.states, deps_.packs,
+      std::make_shared<internal::Applier>(deps_.storage_id, deps_.store, deps_.states, deps_.packs,
                                           applied_, options_.testing, deps_.on_keys),
       applied_, [weak = weak_from_this()](const internal::ApplyBatch& batch) {
         if (const std::shared_ptr<TransactionManager> self = weak.lock()) {
@@ -125,7 +126,7 @@ TransactionManager::Members TransactionManager::members() const {
 Result<Transaction> TransactionManager::Begin(TransactionOptions options) {
   QUORATE_TRY(status_->Serving());
   internal::SharedStatus::Pin pin = internal::SharedStatus::MakePin(status_);
-  Snapshot snapshot = QUORATE_TRY(Snapshot::Take(deps_.partition, deps_.store, *applied_));
+  Snapshot snapshot = QUORATE_TRY(Snapshot::Take(deps_.storage_id, deps_.store, *applied_));
   TransactionId id{.bytes = options.id};
   if (id.bytes.empty()) {
     id = NewTransactionId();
@@ -143,7 +144,7 @@ Result<Transaction> TransactionManager::Begin(TransactionOptions options) {
 
 TransactionManager::PendingCommit TransactionManager::Commit(Transaction&& transaction,
                                                              CommitDone done) {
-  QUORATE_FAULT(fmt::format("txn.before_commit:{}", deps_.partition.value));
+  QUORATE_FAULT(fmt::format("txn.before_commit:{}", PartitionOf(deps_.storage_id).value));
   // Made first: when Post() returns, `done` may have run and released this manager.
   PendingCommit pending(weak_from_this(), std::make_shared<internal::CommitInterest>());
   deps_.strand.Post([self = shared_from_this(), staged = transaction.TakeState(),
@@ -288,9 +289,9 @@ void TransactionManager::OnLeading(Term term, Lsn no_op) {
   if (status_->fenced()) {
     return;
   }
-  deps_.logger.Info(
-      "leading",
-      {{"partition", deps_.partition.value}, {"term", term.value}, {"no_op", no_op.value}});
+  deps_.logger.Info("leading", {{"partition", PartitionOf(deps_.storage_id).value},
+                                {"term", term.value},
+                                {"no_op", no_op.value}});
   sequencer_->Leading(no_op);
   if (router_ != nullptr) {
     router_->Leading();
@@ -303,7 +304,7 @@ void TransactionManager::LogReady() {
   deps_.strand.AssertCurrent();
   if (leading_ && !leading_->ready && applied_->lsn() >= leading_->no_op) {
     leading_->ready = true;
-    deps_.logger.Info("partition ready", {{"partition", deps_.partition.value},
+    deps_.logger.Info("partition ready", {{"partition", PartitionOf(deps_.storage_id).value},
                                           {"term", leading_->term.value},
                                           {"lsn", leading_->no_op.value}});
   }
@@ -313,9 +314,10 @@ void TransactionManager::OnFollowing(Term term, ReplicaId leader) {
   deps_.strand.AssertCurrent();
   const auto self = shared_from_this();
   const bool led = std::exchange(leading_, std::nullopt).has_value();
-  deps_.logger.Info(
-      led ? "partition follows" : "following",
-      {{"partition", deps_.partition.value}, {"term", term.value}, {"leader", leader.value}});
+  deps_.logger.Info(led ? "partition follows" : "following",
+                    {{"partition", PartitionOf(deps_.storage_id).value},
+                     {"term", term.value},
+                     {"leader", leader.value}});
   PublishMembers();
   sequencer_->Following(leader);
   if (router_ != nullptr) {
@@ -339,7 +341,7 @@ void TransactionManager::OnBatch(const internal::ApplyBatch& batch) {
     sequencer_->RefuseWaiting(Error(Code::kResourceExhausted, "the disk is full"));
     RefuseWaitersBehindAFullDisk();
     deps_.logger.Warn("cannot apply: the disk is full",
-                      {{"partition", deps_.partition.value},
+                      {{"partition", PartitionOf(deps_.storage_id).value},
                        {"applied", applied_->lsn().value},
                        {"error", batch.status.error().message()}});
   } else if (!batch.status) {
@@ -386,7 +388,7 @@ void TransactionManager::Fence(const Error& reason, std::string_view event) {
       .GetCounter("quorate_fences_total", "Replicas fenced since the start, for any reason.", {})
       .Add();
   applied_->EndAllWaits();
-  deps_.logger.Fail(event, {{"partition", deps_.partition.value},
+  deps_.logger.Fail(event, {{"partition", PartitionOf(deps_.storage_id).value},
                             {"applied", applied_->lsn().value},
                             {"reason", reason.ToString()}});
   apply_->Close();

@@ -84,7 +84,7 @@ struct TransactionManagerOptions {
 
 // What a TransactionManager uses. All of it outlives the manager.
 struct TransactionManagerDeps {
-  PartitionId partition;
+  StorageId storage_id;
   env::Strand& strand;   // The partition's; never blocks.
   env::Strand& storage;  // Apply and large transactions run here; may block.
   log::LogManager& log;
@@ -119,7 +119,7 @@ struct TransactionManagerDeps {
 
 // Records that all objects up to `lsn` are on disk, as after a checkpoint was installed. Open()
 // then does not look for their entries in the log.
-void RecordObjectsDurable(PartitionId partition, Lsn lsn, kv::WriteBatch& batch);
+void RecordObjectsDurable(StorageId storage_id, Lsn lsn, kv::WriteBatch& batch);
 
 namespace internal {
 class AppliedPosition;

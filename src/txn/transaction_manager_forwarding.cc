@@ -42,7 +42,7 @@ Result<CommitOutcome> OutcomeOf(const Transaction::State& transaction, const Sna
 
 std::unique_ptr<internal::CommitRouter> TransactionManager::MakeRouter() {
   return std::make_unique<internal::CommitRouter>(
-      internal::CommitRouter::Environment{.partition = deps_.partition,
+      internal::CommitRouter::Environment{.storage_id = deps_.storage_id,
                                           .strand = deps_.strand,
                                           .clock = deps_.clock,
                                           .peers = *deps_.peers,
@@ -86,7 +86,7 @@ void TransactionManager::CommitForwarded(std::string transaction, FetchPacks fet
     large_->Run(
         size,
         [this, bytes = std::move(bytes)] {
-          return internal::DecodeTransaction(deps_.partition, bytes);
+          return internal::DecodeTransaction(deps_.storage_id, bytes);
         },
         [this, fetch = std::move(fetch),
          answer = std::move(answer)](Result<std::unique_ptr<Transaction::State>> staged) mutable {

@@ -17,8 +17,8 @@
 
 namespace quorate::txn {
 
-void RecordObjectsDurable(PartitionId partition, Lsn lsn, kv::WriteBatch& batch) {
-  batch.Put(kv::Family::kState, internal::ObjectsDurableKey(partition), internal::EncodeLsn(lsn));
+void RecordObjectsDurable(StorageId storage_id, Lsn lsn, kv::WriteBatch& batch) {
+  batch.Put(kv::Family::kState, internal::ObjectsDurableKey(storage_id), internal::EncodeLsn(lsn));
 }
 
 Status TransactionManager::SyncObjects() {
@@ -43,7 +43,7 @@ Result<Lsn> TransactionManager::SyncObjectsDurable() {
   const MutexLock lock(objects_durable_mutex_);
   const Lsn lsn = status_->objects_durable();
   kv::WriteBatch batch;
-  RecordObjectsDurable(deps_.partition, lsn, batch);
+  RecordObjectsDurable(deps_.storage_id, lsn, batch);
   QUORATE_TRY(deps_.store.Write(std::move(batch), {.sync = true}));
   return lsn;
 }
@@ -59,11 +59,11 @@ Status TransactionManager::ObjectsDurable(Lsn lsn) {
     return Ok();
   }
   kv::WriteBatch batch;
-  RecordObjectsDurable(deps_.partition, lsn, batch);
+  RecordObjectsDurable(deps_.storage_id, lsn, batch);
   QUORATE_TRY(deps_.store.Write(std::move(batch), {.sync = false}));
   status_->SetObjectsDurable(lsn);
   CompactTo(KeepForOthers(lsn));
-  const Snapshot snapshot = QUORATE_TRY(Snapshot::Take(deps_.partition, deps_.store, *applied_));
+  const Snapshot snapshot = QUORATE_TRY(Snapshot::Take(deps_.storage_id, deps_.store, *applied_));
   return consumers_->Update(snapshot);
 }
 

@@ -29,7 +29,7 @@ constexpr std::chrono::seconds kMissingEntriesTimeout(60);
 // The time by which waiting readers are judged. A test can skip the timeouts above.
 std::chrono::nanoseconds TimeForReaders(const TransactionManagerDeps& deps) {
   const Status waits =
-      QUORATE_FAULT_STATUS(fmt::format("txn.reader_waits:{}", deps.partition.value));
+      QUORATE_FAULT_STATUS(fmt::format("txn.reader_waits:{}", PartitionOf(deps.storage_id).value));
   return deps.clock.Monotonic() + std::chrono::hours(waits ? 0 : 1);
 }
 
@@ -101,7 +101,7 @@ void TransactionManager::FindSettled(std::string id, Callback<Result<Transaction
 }
 
 void TransactionManager::ReadSnapshot(ReadDone done) {
-  QUORATE_FAULT(fmt::format("txn.before_barrier:{}", deps_.partition.value));
+  QUORATE_FAULT(fmt::format("txn.before_barrier:{}", PartitionOf(deps_.storage_id).value));
   deps_.strand.Post([self = shared_from_this(), done = std::move(done)]() mutable {
     if (Status serving = self->status_->Serving(); !serving) {
       std::move(done)(std::move(serving).error());
@@ -153,7 +153,7 @@ void TransactionManager::OnBarrier(Result<Lsn> barrier, ReadDone done) {
     return;
   }
   if (applied_->lsn() >= *barrier || QUORATE_INJECTED(options_.testing, read_before_apply)) {
-    std::move(done)(Snapshot::Take(deps_.partition, deps_.store, *applied_));
+    std::move(done)(Snapshot::Take(deps_.storage_id, deps_.store, *applied_));
     return;
   }
   if (readers_.size() >= options_.reads_waiting_max) {
@@ -183,7 +183,7 @@ void TransactionManager::RefuseOverdueReaders() {
   const std::string why = apply_->stalled() ? "the disk is full" : "the disk does not answer";
   if (!std::exchange(refusing_reads_, true)) {
     deps_.logger.Warn("reads are refused: committed entries cannot be applied",
-                      {{"partition", deps_.partition.value},
+                      {{"partition", PartitionOf(deps_.storage_id).value},
                        {"applied", applied_->lsn().value},
                        {"reason", why}});
   }
@@ -228,7 +228,7 @@ void TransactionManager::WakeReaders() {
   while (!readers_.empty() && readers_.begin()->first <= applied_->lsn()) {
     ReadDone done = std::move(readers_.begin()->second.done);
     readers_.erase(readers_.begin());
-    std::move(done)(Snapshot::Take(deps_.partition, deps_.store, *applied_));
+    std::move(done)(Snapshot::Take(deps_.storage_id, deps_.store, *applied_));
   }
 }
 
@@ -241,7 +241,7 @@ void TransactionManager::FailReaders(const Error& reason) {
 
 Result<Snapshot> TransactionManager::LocalSnapshot() const {
   QUORATE_TRY(status_->Serving());
-  return Snapshot::Take(deps_.partition, deps_.store, *applied_);
+  return Snapshot::Take(deps_.storage_id, deps_.store, *applied_);
 }
 
 // The log first: what was acknowledged before it said yes is in status_ by now.

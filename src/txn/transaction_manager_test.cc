@@ -451,7 +451,7 @@ TEST_F(TransactionManagerTest, TheRecordThatARepackReliesOnSurvivesAPowerCut) {
 
   world_->Crash(/*keep_unsynced=*/0);
 
-  EXPECT_EQ(internal::ReadObjectsDurable(kTestPartition, world_->disk).value(), applied);
+  EXPECT_EQ(internal::ReadObjectsDurable(kTestStorageId, world_->disk).value(), applied);
 }
 
 TEST_F(TransactionManagerTest, ASyncCallsNoPartOfAPackDurable) {
@@ -675,7 +675,7 @@ TEST_F(TransactionManagerTest, APartitionThatCannotBeOpenedSaysSoAndCloses) {
   const std::unique_ptr<LogMode> local = NewLocalMode();
   World world(*local, std::nullopt);
   kv::WriteBatch nonsense;
-  nonsense.Put(kv::Family::kState, internal::AppliedKey(World::kPartition), "?");
+  nonsense.Put(kv::Family::kState, internal::AppliedKey(World::kStorageId), "?");
   ASSERT_TRUE(world.disk.Write(std::move(nonsense), {.sync = true}));
 
   const Status opened = world.Open();

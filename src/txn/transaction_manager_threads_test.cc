@@ -83,7 +83,7 @@ TEST(TransactionManagerThreadsTest, NoIncrementIsLost) {
 // A partition whose every entry sets one reference, and what was seen of it.
 class Watched {
  public:
-  Watched(ThreadedNode& node, PartitionId id) : partition_(node, id) {
+  Watched(ThreadedNode& node, StorageId id) : partition_(node, id) {
     Transaction create = partition_.manager().Begin({}).value();
     EXPECT_TRUE(
         create.StageRepositoryCreate(kRepository, git::ObjectFormat::kSha1, "refs/heads/main"));
@@ -145,7 +145,7 @@ TEST(TransactionManagerThreadsTest, SnapshotsOfManyPartitionsHaveExactlyWhatThei
   ThreadedNode node;
   std::vector<std::unique_ptr<Watched>> partitions;
   for (std::uint64_t id = 1; id <= 3; ++id) {
-    partitions.push_back(std::make_unique<Watched>(node, PartitionId{id}));
+    partitions.push_back(std::make_unique<Watched>(node, StorageId{id}));
   }
   std::vector<std::jthread> threads;
   threads.reserve(kThreads);
@@ -202,7 +202,7 @@ TEST(TransactionManagerThreadsTest, TheRecordOfDurableObjectsNeverGoesBack) {
     threads.clear();  // Joins.
     next = std::min(next.load(), applied - kThreads);
 
-    const auto recorded = internal::ReadObjectsDurable(kSharedPartition, node.store).value();
+    const auto recorded = internal::ReadObjectsDurable(kSharedStorageId, node.store).value();
     ASSERT_EQ(recorded, partition.manager().status().objects_durable);
   }
 }

@@ -22,8 +22,8 @@ using Keys = std::map<std::string, std::string>;
 // What the store has, but for the keys of users.
 std::map<std::string, std::string> Internal(const Snapshot& snapshot) {
   std::map<std::string, std::string> all;
-  const std::string prefix = internal::PartitionPrefix(World::kPartition);
-  const std::string users = internal::UserKey(World::kPartition, "");
+  const std::string prefix = internal::PartitionPrefix(World::kStorageId);
+  const std::string users = internal::UserKey(World::kStorageId, "");
   const std::string end = internal::PrefixEnd(prefix);
   for (const auto it = snapshot.view().NewIterator(kv::Family::kState, prefix, end); it->Valid();
        it->Next()) {
@@ -71,7 +71,7 @@ class KeysTest {
     for (const auto& [key, value] : before) {
       const auto at = after.find(key);
       ASSERT_NE(at, after.end());
-      ASSERT_TRUE(at->second == value || key == internal::AppliedKey(World::kPartition));
+      ASSERT_TRUE(at->second == value || key == internal::AppliedKey(World::kStorageId));
     }
   }
 
@@ -87,11 +87,11 @@ class KeysTest {
   // Often what an internal key looks like, whole or in part.
   std::string RandomKey() {
     const std::vector<std::string> likely = {
-        internal::AppliedKey(World::kPartition),
-        internal::RepositoryKey(World::kPartition, kTestRepo),
-        internal::RefKey(World::kPartition, kTestRepo, "refs/heads/main"),
-        internal::ConfigKey(World::kPartition, kTestRepo, "core.x"),
-        internal::UserKey(World::kPartition, "x")};
+        internal::AppliedKey(World::kStorageId),
+        internal::RepositoryKey(World::kStorageId, kTestRepo),
+        internal::RefKey(World::kStorageId, kTestRepo, "refs/heads/main"),
+        internal::ConfigKey(World::kStorageId, kTestRepo, "core.x"),
+        internal::UserKey(World::kStorageId, "x")};
     if (prng_.OneIn(2)) {
       const std::string& whole = likely[prng_.Below(likely.size())];
       return whole.substr(prng_.Below(whole.size()));

@@ -135,8 +135,6 @@ class Node:
             *lines, self.unread = (self.unread + self.log.read()).split(b"\n")
             for line in lines:
                 event = json.loads(line) if line.startswith(b"{") else {"event": "text", "text": line.decode(errors="replace")}
-                if "partition" in event:  # A replica that was copied logs the number of its folder.
-                    event["partition"] = str(int(event["partition"]) % 2**40)
                 self.logged.setdefault(event["event"], []).append(event)
             return list(self.logged.get(name, []))
 

@@ -165,13 +165,13 @@ TEST_F(ArchiverTest, ATransactionThatIsRepeatedAfterARollbackIsAnotherHistory) {
 // The second repository is empty, so no segment says that the folder has changed hands.
 TEST_F(ArchiverTest, APartitionNumberThatIsUsedAgainBringsNoOtherCommits) {
   ArchiveAll();
-  PartitionId number;
+  PartitionId reused;
   RollBack([&] {
     const Handle secret = world_.Create("a").value();
-    number = secret->partition();
+    reused = secret->partition();
     Push(*secret, "salaries");
   });
-  ASSERT_EQ(world_.Create("a").value()->partition(), number);
+  ASSERT_EQ(world_.Create("a").value()->partition(), reused);
   ArchiveAll();
 
   EXPECT_TRUE(Restore()["a"].end);

@@ -20,7 +20,8 @@ enum class Finding : std::uint8_t {
   kPruned,            // Pruning has ended without a dispute.
 };
 
-// `number` is that of the replica's data (LocalRecords). Any thread. It must not call the replica.
-using OnFinding = std::function<void(PartitionId number, Finding finding, std::string_view reason)>;
+// Any thread may call it. It must not call the replica.
+using OnFinding =
+    std::function<void(StorageId storage_id, Finding finding, std::string_view reason)>;
 
 }  // namespace quorate::cluster

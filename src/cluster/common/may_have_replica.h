@@ -7,9 +7,9 @@
 
 namespace quorate::cluster {
 
-// False only if the store has been read, and has no replica under `number`. Blocks.
-inline bool MayHaveReplica(const log::LogStore& logs, PartitionId number) {
-  const Result<log::Member> member = logs.FindMember(number);
+// False only if the store has been read, and has no replica under `storage_id`. Blocks.
+inline bool MayHaveReplica(const log::LogStore& logs, StorageId storage_id) {
+  const Result<log::Member> member = logs.FindMember(storage_id);
   return member || member.error().code() != Code::kNotFound;
 }
 

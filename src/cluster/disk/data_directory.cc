@@ -42,8 +42,8 @@ std::string TrimmedLine(std::string_view text) {
   return Printable(text.substr(0, text.find('\n')), 80);
 }
 
-std::optional<PartitionId> ParsePartitionId(const std::string& name) {
-  PartitionId id;
+std::optional<StorageId> ParseStorageId(const std::string& name) {
+  StorageId id;
   const auto [end, error] = std::from_chars(name.data(), name.data() + name.size(), id.value);
   if (error != std::errc() || end != name.data() + name.size()) {
     return std::nullopt;
@@ -147,7 +147,7 @@ bool DataDirectory::was_restored() const {
   return files_.Exists(path_ + "/restored");
 }
 
-std::string DataDirectory::PartitionIn(const std::string& path, PartitionId id) {
+std::string DataDirectory::PartitionIn(const std::string& path, StorageId id) {
   return fmt::format("{}/partitions/{}", path, id.value);
 }
 
@@ -225,10 +225,10 @@ Status DataDirectory::RaiseVersion(int version) {
   return Ok();
 }
 
-Result<std::vector<PartitionId>> DataDirectory::PartitionDirectories() const {
-  std::vector<PartitionId> ids;
+Result<std::vector<StorageId>> DataDirectory::PartitionDirectories() const {
+  std::vector<StorageId> ids;
   for (const std::string& name : QUORATE_TRY(files_.List(partitions()))) {
-    if (const std::optional<PartitionId> id = ParsePartitionId(name)) {
+    if (const std::optional<StorageId> id = ParseStorageId(name)) {
       ids.push_back(*id);
     }
   }
@@ -244,18 +244,20 @@ Result<std::vector<std::string>> DataDirectory::Places() const {
   return places;
 }
 
-void DataDirectory::MoveUnchosen(PartitionId number) {
-  if (files_.Exists(partition(number)) && !files_.Rename(partition(number), unchosen(number))) {
-    unmoved_.insert(number);
+void DataDirectory::MoveUnchosen(StorageId storage_id) {
+  if (files_.Exists(partition(storage_id)) &&
+      !files_.Rename(partition(storage_id), unchosen(storage_id))) {
+    unmoved_.insert(storage_id);
   }
 }
 
-std::string DataDirectory::unchosen(PartitionId number) const {
-  return unmoved_.contains(number) ? partition(number)
-                                   : fmt::format("{}/unchosen-{}", partitions(), number.value);
+std::string DataDirectory::unchosen(StorageId storage_id) const {
+  return unmoved_.contains(storage_id)
+             ? partition(storage_id)
+             : fmt::format("{}/unchosen-{}", partitions(), storage_id.value);
 }
 
-Status DataDirectory::RemovePartition(PartitionId id) {
+Status DataDirectory::RemovePartition(StorageId id) {
   return files_.RemoveAll(partition(id));
 }
 

@@ -65,8 +65,8 @@ class DataDirectory {
   // `quorate restore` has made the directory, so its node is known to be the only one. Both block.
   static Status MarkRestored(const std::string& path, env::FileSystem& files);
   bool was_restored() const;
-  std::string partition(PartitionId id) const { return PartitionIn(path_, id); }
-  static std::string PartitionIn(const std::string& path, PartitionId id);
+  std::string partition(StorageId id) const { return PartitionIn(path_, id); }
+  static std::string PartitionIn(const std::string& path, StorageId id);
 
   // The data directory, and the folders in it that may lie on other file systems, as far as they
   // exist. A partition's folder may, too: it is looked at when the partition is opened. Blocks.
@@ -82,14 +82,14 @@ class DataDirectory {
   Status MarkClusterVersion(std::uint32_t version);
 
   // Partitions that have a directory, ascending. Blocks.
-  Result<std::vector<PartitionId>> PartitionDirectories() const;
-  Status RemovePartition(PartitionId id);
+  Result<std::vector<StorageId>> PartitionDirectories() const;
+  Status RemovePartition(StorageId id);
 
   // Gives the folder of a replica that a recovery did not choose a name that no release takes for a partition. Each start
   // repeats it. A folder that cannot be renamed, such as a mount, stays. Blocks. Before other threads use this object.
-  void MoveUnchosen(PartitionId number);
+  void MoveUnchosen(StorageId storage_id);
   // Where that folder is afterwards.
-  std::string unchosen(PartitionId number) const;
+  std::string unchosen(StorageId storage_id) const;
 
  private:
   DataDirectory(std::string path, env::FileSystem& files, std::unique_ptr<env::FileLock> lock)
@@ -103,8 +103,8 @@ class DataDirectory {
   const std::string path_;
   env::FileSystem& files_;
   const std::unique_ptr<env::FileLock> lock_;
-  Mutex mutex_;                    // Held while VERSION is written.
-  std::set<PartitionId> unmoved_;  // By MoveUnchosen().
+  Mutex mutex_;                  // Held while VERSION is written.
+  std::set<StorageId> unmoved_;  // By MoveUnchosen().
   bool bootstrapped_ = false;
   int version_ = 0;  // That of VERSION.
 };

@@ -135,17 +135,17 @@ TEST_F(DataDirectoryTest, OpeningEmptiesViewsAndKeepsPartitions) {
   {
     const auto data = Open().value();
     ASSERT_TRUE(files_.WriteFile(data->views() + "/stale", "x"));
-    ASSERT_TRUE(files_.CreateDirectories(data->partition(PartitionId{12}) + "/objects"));
-    ASSERT_TRUE(files_.CreateDirectories(data->partition(PartitionId{3})));
+    ASSERT_TRUE(files_.CreateDirectories(data->partition(StorageId{12}) + "/objects"));
+    ASSERT_TRUE(files_.CreateDirectories(data->partition(StorageId{3})));
     ASSERT_TRUE(files_.CreateDirectories(path_ + "/partitions/not-a-number"));
   }
 
   const auto data = Open().value();
 
   EXPECT_THAT(files_.List(data->views()).value(), IsEmpty());
-  EXPECT_THAT(data->PartitionDirectories().value(), ElementsAre(PartitionId{3}, PartitionId{12}));
-  ASSERT_TRUE(data->RemovePartition(PartitionId{12}));
-  EXPECT_THAT(data->PartitionDirectories().value(), ElementsAre(PartitionId{3}));
+  EXPECT_THAT(data->PartitionDirectories().value(), ElementsAre(StorageId{3}, StorageId{12}));
+  ASSERT_TRUE(data->RemovePartition(StorageId{12}));
+  EXPECT_THAT(data->PartitionDirectories().value(), ElementsAre(StorageId{3}));
 }
 
 TEST_F(DataDirectoryTest, NamesThePlacesWhereAnotherDiskMayBeMounted) {

@@ -49,7 +49,7 @@ Result<std::optional<objects::Inventory>> InventoryRecord::Load(const txn::Snaps
                                                                 env::FileSystem& files,
                                                                 const std::string& root) {
   const auto bytes = QUORATE_TRY(
-      state.view().Get(kv::Family::kState, LocalRecords::InventoryKey(state.partition())));
+      state.view().Get(kv::Family::kState, LocalRecords::InventoryKey(state.storage_id())));
   const Lsn durable = QUORATE_TRY(state.ObjectsDurable());
   // A replica saves its inventory before it calls more objects durable, so an older inventory is stale.
   if (proto::ReplicaInventory message;
@@ -71,8 +71,8 @@ Result<bool> InventoryRecord::Compare(const txn::Snapshot& state, env::FileSyste
   return inventory->verified;
 }
 
-void InventoryRecord::Erase(PartitionId number, kv::WriteBatch& batch) {
-  batch.Delete(kv::Family::kState, LocalRecords::InventoryKey(number));
+void InventoryRecord::Erase(StorageId storage_id, kv::WriteBatch& batch) {
+  batch.Delete(kv::Family::kState, LocalRecords::InventoryKey(storage_id));
 }
 
 Status InventoryRecord::Save(const objects::Inventory& inventory, Lsn applied, bool sync) {
@@ -81,7 +81,7 @@ Status InventoryRecord::Save(const objects::Inventory& inventory, Lsn applied, b
     return Ok();
   }
   kv::WriteBatch batch;
-  batch.Put(kv::Family::kState, LocalRecords::InventoryKey(number_), bytes);
+  batch.Put(kv::Family::kState, LocalRecords::InventoryKey(storage_id_), bytes);
   QUORATE_TRY(store_.Write(std::move(batch), {.sync = sync}));
   saved_ = std::move(bytes);
   return Ok();

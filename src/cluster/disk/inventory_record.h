@@ -27,16 +27,17 @@ class InventoryRecord {
   // replica is open, that may be the work of its housekeeping.
   static Result<bool> Compare(const txn::Snapshot& state, env::FileSystem& files,
                               const std::string& root);
-  static void Erase(PartitionId number, kv::WriteBatch& batch);
+  static void Erase(StorageId storage_id, kv::WriteBatch& batch);
 
-  // `number` is that of the replica's data (LocalRecords). `store` outlives it.
-  InventoryRecord(kv::Store& store, PartitionId number) : store_(store), number_(number) {}
+  // `store` outlives it.
+  InventoryRecord(kv::Store& store, StorageId storage_id)
+      : store_(store), storage_id_(storage_id) {}
 
   Status Save(const objects::Inventory& inventory, Lsn applied, bool sync);
 
  private:
   kv::Store& store_;
-  const PartitionId number_;
+  const StorageId storage_id_;
   std::string saved_;
 };
 

@@ -2,9 +2,9 @@
 
 namespace quorate::cluster {
 
-void LeftoverSweep::LeaveAlone(PartitionId partition) {
+void LeftoverSweep::LeaveAlone(StorageId storage_id) {
   const MutexLock lock(mutex_);
-  left_.erase(partition);
+  left_.erase(storage_id);
 }
 
 void LeftoverSweep::Continue(std::size_t partitions_max) {

@@ -23,17 +23,17 @@ inline constexpr std::size_t kSweptAtOnce = 1000;  // Partitions; a few millisec
 
 class LeftoverSweep {
  public:
-  using FindRoot = std::function<std::string(PartitionId)>;
+  using FindRoot = std::function<std::string(StorageId)>;
 
   // `files` outlives it. None of `closed` has been opened yet.
-  LeftoverSweep(env::FileSystem& files, FindRoot find_root, const std::vector<PartitionId>& closed)
+  LeftoverSweep(env::FileSystem& files, FindRoot find_root, const std::vector<StorageId>& closed)
       : files_(files), find_root_(std::move(find_root)), left_(closed.begin(), closed.end()) {}
 
   LeftoverSweep(const LeftoverSweep&) = delete;
   LeftoverSweep& operator=(const LeftoverSweep&) = delete;
 
-  // `partition` is about to be opened. The sweep does not touch it after this call.
-  void LeaveAlone(PartitionId partition);
+  // `storage_id` is about to be opened. The sweep does not touch it after this call.
+  void LeaveAlone(StorageId storage_id);
 
   // Visits the next `partitions_max` partitions.
   void Continue(std::size_t partitions_max);
@@ -42,7 +42,7 @@ class LeftoverSweep {
   env::FileSystem& files_;
   const FindRoot find_root_;
   Mutex mutex_;  // Guards left_, and is held while one partition is visited.
-  std::set<PartitionId> left_ QUORATE_GUARDED_BY(mutex_);
+  std::set<StorageId> left_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -14,24 +14,24 @@ namespace {
 TEST(LeftoverSweepTest, VisitsAFewPartitionsAtATimeAndNoneThatIsOpen) {
   const env::TemporaryFolder folder;
   env::PosixFileSystem files;
-  const auto root = [&folder](PartitionId id) {
+  const auto root = [&folder](StorageId id) {
     return folder.path() + "/" + std::to_string(id.value);
   };
-  std::vector<PartitionId> all;
+  std::vector<StorageId> all;
   for (std::uint64_t i = 1; i <= 5; ++i) {
-    all.push_back(PartitionId{i});
-    ASSERT_TRUE(files.CreateDirectories(root(PartitionId{i}) + "/incoming/push"));
+    all.push_back(StorageId{i});
+    ASSERT_TRUE(files.CreateDirectories(root(StorageId{i}) + "/incoming/push"));
   }
   const auto left = [&] {
     std::string ids;
-    for (const PartitionId id : all) {
+    for (const StorageId id : all) {
       ids += std::filesystem::exists(root(id) + "/incoming") ? std::to_string(id.value) : "";
     }
     return ids;
   };
 
   LeftoverSweep sweep(files, root, all);
-  sweep.LeaveAlone(PartitionId{2});
+  sweep.LeaveAlone(StorageId{2});
   sweep.Continue(2);
   EXPECT_EQ(left(), "245");
   sweep.Continue(100);

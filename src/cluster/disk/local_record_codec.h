@@ -27,7 +27,7 @@ enum class LocalKind : char {
   kRejoining = 'J',
   kSharedSize = 'K',
   kName = 'M',
-  kNumber = 'N',
+  kStorageId = 'N',
   kOverruled = 'O',
   kInventory = 'P',
   kRecovery = 'R',
@@ -39,12 +39,15 @@ enum class LocalKind : char {
 };
 
 // Partition 0 does not exist, so its part of the store is free.
-inline std::string LocalKey(LocalKind kind, std::optional<PartitionId> partition = std::nullopt) {
-  std::string key(8, '\0');
-  key.push_back(static_cast<char>(kind));
-  if (partition) {
-    AppendBigEndian64(key, partition->value);
-  }
+inline std::string LocalKey(LocalKind kind) {
+  return std::string(8, '\0') + static_cast<char>(kind);
+}
+
+// Returns the key of a record about one partition or one StorageId.
+template <class Tag>
+std::string LocalKey(LocalKind kind, StrongId<Tag> id) {
+  std::string key = LocalKey(kind);
+  AppendBigEndian64(key, id.value);
   return key;
 }
 

@@ -10,9 +10,6 @@ namespace {
 
 using kv::Family;
 
-constexpr int kCopyShift = 40;
-constexpr std::uint64_t kPartitionMask = (std::uint64_t{1} << kCopyShift) - 1;
-
 constexpr std::size_t kClusterBytes = 16;
 constexpr std::size_t kHeardBytes = 8 + 8 + 8;  // Of one node.
 constexpr std::size_t kIdentityBytes = 1 + kClusterBytes + 8 + 8;
@@ -89,34 +86,34 @@ Status LocalRecords::Load() {
     rejoining_ = QUORATE_TRY(DecodeRejoining(*joining));
   }
   const auto aside =
-      store_.NewIterator(Family::kState, LocalKey(LocalKind::kSetAside, PartitionId{0}),
-                         LocalKey(LocalKind::kSetAside, PartitionId{~std::uint64_t{0}}));
+      store_.NewIterator(Family::kState, LocalKey(LocalKind::kSetAside, StorageId{0}),
+                         LocalKey(LocalKind::kSetAside, StorageId{~std::uint64_t{0}}));
   for (; aside->Valid(); aside->Next()) {
-    set_aside_.insert(PartitionId{ReadBigEndian64(aside->key().substr(8 + 1))});
+    set_aside_.insert(StorageId{ReadBigEndian64(aside->key().substr(8 + 1))});
   }
   QUORATE_TRY(aside->status());
   QUORATE_TRY(LoadUnchosen());
   QUORATE_TRY(LoadPlanned());
   QUORATE_TRY(LoadSizes());
-  const std::string first = LocalKey(LocalKind::kNumber, PartitionId{0});
-  const std::string end = LocalKey(LocalKind::kNumber, PartitionId{~std::uint64_t{0}});
+  const std::string first = LocalKey(LocalKind::kStorageId, PartitionId{0});
+  const std::string end = LocalKey(LocalKind::kStorageId, PartitionId{~std::uint64_t{0}});
   const auto it = store_.NewIterator(Family::kState, first, end);
   for (; it->Valid(); it->Next()) {
     if (it->key().size() != first.size() || it->value().size() != 1 + 8) {
       return DamagedLocalRecord("the location record of a replica cannot be read");
     }
-    numbers_.emplace(PartitionId{ReadBigEndian64(it->key().substr(8 + 1))},
-                     PartitionId{ReadBigEndian64(it->value().substr(1))});
+    storage_ids_.emplace(PartitionId{ReadBigEndian64(it->key().substr(8 + 1))},
+                         StorageId{ReadBigEndian64(it->value().substr(1))});
   }
   return it->status();
 }
 
-std::string LocalRecords::InventoryKey(PartitionId number) {
-  return LocalKey(LocalKind::kInventory, number);
+std::string LocalRecords::InventoryKey(StorageId storage_id) {
+  return LocalKey(LocalKind::kInventory, storage_id);
 }
 
-Status LocalRecords::SaveFence(PartitionId number, std::optional<Lsn> applied) {
-  const std::string key = LocalKey(LocalKind::kFence, number);
+Status LocalRecords::SaveFence(StorageId storage_id, std::optional<Lsn> applied) {
+  const std::string key = LocalKey(LocalKind::kFence, storage_id);
   const std::optional<std::string> value =
       applied ? std::optional(EncodeFence(*applied)) : std::nullopt;
   if (QUORATE_TRY(store_.Get(Family::kState, key)) == value) {
@@ -131,8 +128,8 @@ Status LocalRecords::SaveFence(PartitionId number, std::optional<Lsn> applied) {
   return store_.Write(std::move(batch), {});
 }
 
-Result<bool> LocalRecords::IsFenced(PartitionId number, Lsn applied) const {
-  return QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kFence, number))) ==
+Result<bool> LocalRecords::IsFenced(StorageId storage_id, Lsn applied) const {
+  return QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kFence, storage_id))) ==
          EncodeFence(applied);
 }
 
@@ -149,7 +146,7 @@ Result<MarkRecord> LocalRecords::ReadMarks() const {
   MarkRecord marks{.incarnation = ReadBigEndian64(bytes.substr(1)),
                    .generation = ReadBigEndian64(bytes.substr(1 + 8))};
   for (std::size_t at = kMountsAt; at < bytes.size(); at += 8) {
-    marks.mounts.insert(PartitionId{ReadBigEndian64(bytes.substr(at))});
+    marks.mounts.insert(StorageId{ReadBigEndian64(bytes.substr(at))});
   }
   return marks;
 }
@@ -158,8 +155,8 @@ Status LocalRecords::SaveMarks(const MarkRecord& marks, kv::WriteOptions options
   std::string value(1, kLocalRecordVersion);
   AppendBigEndian64(value, marks.incarnation);
   AppendBigEndian64(value, marks.generation);
-  for (const PartitionId number : marks.mounts) {
-    AppendBigEndian64(value, number.value);
+  for (const StorageId storage_id : marks.mounts) {
+    AppendBigEndian64(value, storage_id.value);
   }
   kv::WriteBatch batch;
   batch.Put(Family::kState, LocalKey(LocalKind::kMarks), std::move(value));
@@ -267,24 +264,20 @@ Status LocalRecords::SaveIdentity(const NodeIdentity& identity) {
   return Ok();
 }
 
-PartitionId LocalRecords::StoredAs(PartitionId partition) const {
+StorageId LocalRecords::StoredAs(PartitionId partition) const {
   const MutexLock lock(mutex_);
-  const auto found = numbers_.find(partition);
-  return found == numbers_.end() ? partition : found->second;
+  const auto found = storage_ids_.find(partition);
+  return found == storage_ids_.end() ? FirstStorageId(partition) : found->second;
 }
 
-PartitionId LocalRecords::NumberOfNextCopy(PartitionId partition) const {
-  return NextNumber(StoredAs(partition));
+StorageId LocalRecords::StorageIdOfNextCopy(PartitionId partition) const {
+  return NextStorageId(StoredAs(partition));
 }
 
-PartitionId LocalRecords::NextNumber(PartitionId number) {
-  return PartitionId{number.value + (std::uint64_t{1} << kCopyShift)};
-}
-
-Status LocalRecords::Switch(PartitionId partition, PartitionId number, Old old) {
-  const PartitionId before = StoredAs(partition);
+Status LocalRecords::Switch(PartitionId partition, StorageId storage_id, Old old) {
+  const StorageId before = StoredAs(partition);
   kv::WriteBatch batch;
-  PutNumber(partition, number, batch);
+  PutStorageId(partition, storage_id, batch);
   if (old == Old::kSetAside) {
     PutSetAside(before, batch);
   }
@@ -293,7 +286,7 @@ Status LocalRecords::Switch(PartitionId partition, PartitionId number, Old old) 
   if (old == Old::kSetAside) {
     set_aside_.insert(before);
   }
-  numbers_.insert_or_assign(partition, number);
+  storage_ids_.insert_or_assign(partition, storage_id);
   return Ok();
 }
 
@@ -321,57 +314,58 @@ Status LocalRecords::ForgetRejoining() {
 }
 
 Status LocalRecords::SaveRejoined(const NodeIdentity& identity,
-                                  const std::map<PartitionId, PartitionId>& numbers) {
+                                  const std::map<StorageId, StorageId>& storage_ids) {
   const MutexLock lock(mutex_);
   kv::WriteBatch batch;
   batch.Put(Family::kState, LocalKey(LocalKind::kIdentity), EncodeNodeIdentity(identity));
-  for (const auto& [before, number] : numbers) {
+  for (const auto& [before, storage_id] : storage_ids) {
     PutSetAside(before, batch);
-    PutNumber(PartitionOf(before), number, batch);
+    PutStorageId(PartitionOf(before), storage_id, batch);
   }
   QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
   identity_ = identity;
-  for (const auto& [before, number] : numbers) {
+  for (const auto& [before, storage_id] : storage_ids) {
     set_aside_.insert(before);
-    numbers_.insert_or_assign(PartitionOf(before), number);
+    storage_ids_.insert_or_assign(PartitionOf(before), storage_id);
   }
   return Ok();
 }
 
-void LocalRecords::PutNumber(PartitionId partition, PartitionId number, kv::WriteBatch& batch) {
-  QUORATE_CHECK(PartitionOf(number) == partition);
+void LocalRecords::PutStorageId(PartitionId partition, StorageId storage_id,
+                                kv::WriteBatch& batch) {
+  QUORATE_CHECK(PartitionOf(storage_id) == partition);
   std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, number.value);
-  batch.Put(Family::kState, LocalKey(LocalKind::kNumber, partition), std::move(value));
+  AppendBigEndian64(value, storage_id.value);
+  batch.Put(Family::kState, LocalKey(LocalKind::kStorageId, partition), std::move(value));
 }
 
-void LocalRecords::PutSetAside(PartitionId number, kv::WriteBatch& batch) {
-  batch.Put(Family::kState, LocalKey(LocalKind::kSetAside, number),
+void LocalRecords::PutSetAside(StorageId storage_id, kv::WriteBatch& batch) {
+  batch.Put(Family::kState, LocalKey(LocalKind::kSetAside, storage_id),
             std::string(1, kLocalRecordVersion));
 }
 
-std::vector<PartitionId> LocalRecords::SetAside() const {
+std::vector<StorageId> LocalRecords::SetAside() const {
   const MutexLock lock(mutex_);
   return {set_aside_.begin(), set_aside_.end()};
 }
 
-Status LocalRecords::SaveSetAside(PartitionId number) {
+Status LocalRecords::SaveSetAside(StorageId storage_id) {
   kv::WriteBatch batch;
-  PutSetAside(number, batch);
+  PutSetAside(storage_id, batch);
   QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
   const MutexLock lock(mutex_);
-  set_aside_.insert(number);
+  set_aside_.insert(storage_id);
   return Ok();
 }
 
-Status LocalRecords::DropSetAside(PartitionId number) {
+Status LocalRecords::DropSetAside(StorageId storage_id) {
   kv::WriteBatch batch;
-  batch.Delete(Family::kState, LocalKey(LocalKind::kSetAside, number));
-  batch.Delete(Family::kState, LocalKey(LocalKind::kUnchosen, number));
+  batch.Delete(Family::kState, LocalKey(LocalKind::kSetAside, storage_id));
+  batch.Delete(Family::kState, LocalKey(LocalKind::kUnchosen, storage_id));
   QUORATE_TRY(store_.Write(std::move(batch), {}));
   const MutexLock lock(mutex_);
-  set_aside_.erase(number);
-  unchosen_.erase(number);
+  set_aside_.erase(storage_id);
+  unchosen_.erase(storage_id);
   return Ok();
 }
 
@@ -401,10 +395,6 @@ Status LocalRecords::SaveOverruled() {
   kv::WriteBatch batch;
   batch.Put(Family::kState, LocalKey(LocalKind::kOverruled), EncodeNodeIdentity(identity_.value()));
   return store_.Write(std::move(batch), {.sync = true});
-}
-
-PartitionId LocalRecords::PartitionOf(PartitionId number) {
-  return PartitionId{number.value & kPartitionMask};
 }
 
 }  // namespace quorate::cluster

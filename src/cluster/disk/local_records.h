@@ -1,9 +1,8 @@
 // LocalRecords: what a node stores about itself, beside the partitions: its identity in the cluster,
 // and where it keeps the replica of each partition.
 //
-// A replica's data has a number of its own. It is the partition's id for the first replica that a
-// node has of a partition. A copy that replaces it gets another number, so that both can exist side
-// by side until one small record switches from the old to the new one.
+// A copy that replaces a replica gets another StorageId, so that both can exist side by side until one small record
+// switches from the old to the new one.
 //
 // docs/formats/data_directory.md. Safe from any thread; writes block.
 #pragma once
@@ -72,8 +71,8 @@ struct HeardOfNode {
 // Which marks were durable on the node's other volumes (VolumeMarks).
 struct MarkRecord {
   std::uint64_t incarnation = 0;
-  std::uint64_t generation = 0;    // 0: none were.
-  std::set<PartitionId> mounts{};  // The numbers of replicas whose folders have a mark.
+  std::uint64_t generation = 0;  // 0: none were.
+  std::set<StorageId> mounts{};  // The replicas whose folders have a mark.
 };
 
 // Addresses of nodes as they are stored: each has a line feed after it.
@@ -102,28 +101,26 @@ class LocalRecords {
   // it returns.
   Result<std::uint64_t> ChooseIncarnation(std::uint64_t random);
 
-  // The number under which the data of `partition` is stored.
-  PartitionId StoredAs(PartitionId partition) const;
-  // A number that no data of this partition ever had.
-  PartitionId NumberOfNextCopy(PartitionId partition) const;
-  // The next number of the same partition.
-  static PartitionId NextNumber(PartitionId number);
-  // From now on the data is that under `number`. Durable when it returns.
+  // Returns the id under which the data of `partition` is stored.
+  StorageId StoredAs(PartitionId partition) const;
+  // Returns an id that no data of this partition ever had.
+  StorageId StorageIdOfNextCopy(PartitionId partition) const;
+  // From now on the data is that under `storage_id`. Durable when it returns.
   enum class Old : std::uint8_t { kUnused, kSetAside };  // What becomes of the data before.
-  Status Switch(PartitionId partition, PartitionId number, Old old);
+  Status Switch(PartitionId partition, StorageId storage_id, Old old);
 
-  // Numbers of damaged data that is kept.
-  std::vector<PartitionId> SetAside() const;
+  // Returns the former replicas whose data is kept.
+  std::vector<StorageId> SetAside() const;
   // Durable when it returns.
-  Status SaveSetAside(PartitionId number);
+  Status SaveSetAside(StorageId storage_id);
   // It is gone. The next start removes what is left.
-  Status DropSetAside(PartitionId number);
+  Status DropSetAside(StorageId storage_id);
 
   // Those of them that a recovery did not choose, with the names that they had. Only a person discards them.
-  std::map<PartitionId, std::string> Unchosen() const;
-  std::optional<std::string> FindUnchosen(PartitionId number) const;
-  // If the number is in use, its partition gets the next one. Durable when it returns.
-  Status SaveUnchosen(PartitionId number);
+  std::map<StorageId, std::string> Unchosen() const;
+  std::optional<std::string> FindUnchosen(StorageId storage_id) const;
+  // If `storage_id` is in use, its partition gets the next one. Durable when it returns.
+  Status SaveUnchosen(StorageId storage_id);
 
   // The groups whose chosen replica was here, until they are known to serve what the plan has promised.
   std::map<PartitionId, PlannedGroup> planned() const;
@@ -152,11 +149,11 @@ class LocalRecords {
   // Only from when this node is to become another one until the cluster has removed the former one.
   std::optional<Rejoining> rejoining() const;
   // Durable when they return. The last one before other threads use this object: the node is `identity` now, and the
-  // data under `numbers` is set aside, each with the number that replaces it.
+  // data under `storage_ids` is set aside, each with the id that replaces it.
   Status SaveRejoining(const Rejoining& joining);
   Status ForgetRejoining();
   Status SaveRejoined(const NodeIdentity& identity,
-                      const std::map<PartitionId, PartitionId>& numbers);
+                      const std::map<StorageId, StorageId>& storage_ids);
 
   // How much the objects of large replicas take on this disk, as they were measured last (ReplicaSizes).
   using Sizes = std::map<PartitionId, std::uint64_t>;
@@ -168,10 +165,10 @@ class LocalRecords {
   // Unsynced. 0 removes the record.
   Status SaveSize(PartitionId partition, std::uint64_t bytes, std::uint64_t shared = 0);
 
-  // The data under `number` was fenced when it had applied so much. The record means nothing once it has applied more.
+  // The data under `storage_id` was fenced when it had applied so much. The record means nothing once it has applied more.
   // Unsynced. Without `applied` it is removed.
-  Status SaveFence(PartitionId number, std::optional<Lsn> applied);
-  Result<bool> IsFenced(PartitionId number, Lsn applied) const;
+  Status SaveFence(StorageId storage_id, std::optional<Lsn> applied);
+  Result<bool> IsFenced(StorageId storage_id, Lsn applied) const;
 
   Result<MarkRecord> ReadMarks() const;
   Status SaveMarks(const MarkRecord& marks, kv::WriteOptions options);
@@ -194,23 +191,20 @@ class LocalRecords {
   // What other nodes of the former cluster said of themselves is forgotten, and so is an earlier plan.
   static void PutRecovery(const NodeIdentity& identity, const RecoveryRest& rest,
                           kv::WriteBatch& batch);
-  // Adds to `batch` that the data of `partition` is under `number`, as Switch() does.
-  static void PutNumber(PartitionId partition, PartitionId number, kv::WriteBatch& batch);
+  // Adds to `batch` that the data of `partition` is under `storage_id`, as Switch() does.
+  static void PutStorageId(PartitionId partition, StorageId storage_id, kv::WriteBatch& batch);
   // The same with data that was set aside.
-  static void PutBack(PartitionId partition, PartitionId number, kv::WriteBatch& batch);
-  // The data under `number` stays until the group has all its replicas again.
-  static void PutSetAside(PartitionId number, kv::WriteBatch& batch);
+  static void PutBack(PartitionId partition, StorageId storage_id, kv::WriteBatch& batch);
+  // The data under `storage_id` stays until the group has all its replicas again.
+  static void PutSetAside(StorageId storage_id, kv::WriteBatch& batch);
 
-  // The data under `number` stays until a person discards it.
-  static void PutUnchosen(PartitionId number, const std::string& name, kv::WriteBatch& batch);
+  // The data under `storage_id` stays until a person discards it.
+  static void PutUnchosen(StorageId storage_id, const std::string& name, kv::WriteBatch& batch);
   static void PutPlanned(PartitionId partition, const PlannedGroup& group, kv::WriteBatch& batch);
   static void PutFirstStart(PartitionId next_partition, kv::WriteBatch& batch);
 
-  // Of the InventoryRecord of the data under `number`.
-  static std::string InventoryKey(PartitionId number);
-
-  // Which partition a number belongs to.
-  static PartitionId PartitionOf(PartitionId number);
+  // Of the InventoryRecord of the data under `storage_id`.
+  static std::string InventoryKey(StorageId storage_id);
 
  private:
   Status LoadWrites();
@@ -226,10 +220,10 @@ class LocalRecords {
 
   mutable Mutex mutex_;  // Guards what follows.
   std::optional<Rejoining> rejoining_ QUORATE_GUARDED_BY(mutex_);
-  std::set<PartitionId> set_aside_ QUORATE_GUARDED_BY(mutex_);
-  std::map<PartitionId, PartitionId> numbers_
-      QUORATE_GUARDED_BY(mutex_);  // Of partitions whose number is not their id.
-  std::map<PartitionId, std::string> unchosen_ QUORATE_GUARDED_BY(mutex_);
+  std::set<StorageId> set_aside_ QUORATE_GUARDED_BY(mutex_);
+  std::map<PartitionId, StorageId> storage_ids_
+      QUORATE_GUARDED_BY(mutex_);  // The partitions that were copied.
+  std::map<StorageId, std::string> unchosen_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, PlannedGroup> planned_ QUORATE_GUARDED_BY(mutex_);
   Sizes sizes_ QUORATE_GUARDED_BY(mutex_);
   Sizes shared_sizes_ QUORATE_GUARDED_BY(mutex_);

@@ -36,17 +36,16 @@ Result<RecoveryRest> DecodeRecoveryRest(std::string_view bytes) {
 }
 
 Status LocalRecords::LoadUnchosen() {
-  const auto it =
-      store_.NewIterator(Family::kState, LocalKey(LocalKind::kUnchosen, PartitionId{0}),
-                         LocalKey(LocalKind::kUnchosen, PartitionId{~std::uint64_t{0}}));
+  const auto it = store_.NewIterator(Family::kState, LocalKey(LocalKind::kUnchosen, StorageId{0}),
+                                     LocalKey(LocalKind::kUnchosen, StorageId{~std::uint64_t{0}}));
   for (; it->Valid(); it->Next()) {
     if (it->value().empty()) {
       return DamagedLocalRecord("the name of a replica that is set aside cannot be read");
     }
     // A stored record may have outlasted its data.
-    if (const PartitionId number{ReadBigEndian64(it->key().substr(8 + 1))};
-        set_aside_.contains(number)) {
-      unchosen_.emplace(number, it->value().substr(1));
+    if (const StorageId storage_id{ReadBigEndian64(it->key().substr(8 + 1))};
+        set_aside_.contains(storage_id)) {
+      unchosen_.emplace(storage_id, it->value().substr(1));
     }
   }
   return it->status();
@@ -89,41 +88,42 @@ void LocalRecords::PutRecovery(const NodeIdentity& identity, const RecoveryRest&
                     LocalKey(LocalKind::kPlanned, PartitionId{~std::uint64_t{0}}));
 }
 
-void LocalRecords::PutBack(PartitionId partition, PartitionId number, kv::WriteBatch& batch) {
-  PutNumber(partition, number, batch);
-  batch.Delete(Family::kState, LocalKey(LocalKind::kSetAside, number));
+void LocalRecords::PutBack(PartitionId partition, StorageId storage_id, kv::WriteBatch& batch) {
+  PutStorageId(partition, storage_id, batch);
+  batch.Delete(Family::kState, LocalKey(LocalKind::kSetAside, storage_id));
 }
 
-void LocalRecords::PutUnchosen(PartitionId number, const std::string& name, kv::WriteBatch& batch) {
-  PutSetAside(number, batch);
-  batch.Put(Family::kState, LocalKey(LocalKind::kUnchosen, number), kLocalRecordVersion + name);
+void LocalRecords::PutUnchosen(StorageId storage_id, const std::string& name,
+                               kv::WriteBatch& batch) {
+  PutSetAside(storage_id, batch);
+  batch.Put(Family::kState, LocalKey(LocalKind::kUnchosen, storage_id), kLocalRecordVersion + name);
 }
 
-std::map<PartitionId, std::string> LocalRecords::Unchosen() const {
+std::map<StorageId, std::string> LocalRecords::Unchosen() const {
   const MutexLock lock(mutex_);
   return unchosen_;
 }
 
-std::optional<std::string> LocalRecords::FindUnchosen(PartitionId number) const {
+std::optional<std::string> LocalRecords::FindUnchosen(StorageId storage_id) const {
   const MutexLock lock(mutex_);
-  const auto found = unchosen_.find(number);
+  const auto found = unchosen_.find(storage_id);
   return found == unchosen_.end() ? std::nullopt : std::optional(found->second);
 }
 
-Status LocalRecords::SaveUnchosen(PartitionId number) {
-  const PartitionId partition = PartitionOf(number);
-  const bool is_in_use = StoredAs(partition) == number;
+Status LocalRecords::SaveUnchosen(StorageId storage_id) {
+  const PartitionId partition = PartitionOf(storage_id);
+  const bool is_in_use = StoredAs(partition) == storage_id;
   kv::WriteBatch batch;
-  PutUnchosen(number, "", batch);
+  PutUnchosen(storage_id, "", batch);
   if (is_in_use) {
-    PutNumber(partition, NextNumber(number), batch);
+    PutStorageId(partition, NextStorageId(storage_id), batch);
   }
   QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
   const MutexLock lock(mutex_);
-  set_aside_.insert(number);
-  unchosen_.emplace(number, "");
+  set_aside_.insert(storage_id);
+  unchosen_.emplace(storage_id, "");
   if (is_in_use) {
-    numbers_.insert_or_assign(partition, NextNumber(number));
+    storage_ids_.insert_or_assign(partition, NextStorageId(storage_id));
   }
   return Ok();
 }

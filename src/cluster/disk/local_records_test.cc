@@ -11,15 +11,15 @@ TEST(LocalRecordsTest, AreThereAfterARestart) {
   kv::MemoryStore store;
   const NodeIdentity identity{.cluster = std::string(16, 'c'), .node = NodeId{3}, .incarnation = 7};
   const PartitionId partition{5};
-  PartitionId copy;
+  StorageId copy;
   {
     LocalRecords records(store);
     ASSERT_TRUE(records.Load());
     EXPECT_FALSE(records.identity());
-    EXPECT_EQ(records.StoredAs(partition), partition);
+    EXPECT_EQ(records.StoredAs(partition), FirstStorageId(partition));
     ASSERT_TRUE(records.SaveIdentity(identity));
-    copy = records.NumberOfNextCopy(partition);
-    EXPECT_NE(copy, partition);
+    copy = records.StorageIdOfNextCopy(partition);
+    EXPECT_NE(copy, FirstStorageId(partition));
     ASSERT_TRUE(records.Switch(partition, copy, LocalRecords::Old::kSetAside));
   }
   store.Crash(0);
@@ -27,12 +27,12 @@ TEST(LocalRecordsTest, AreThereAfterARestart) {
   ASSERT_TRUE(records.Load());
   EXPECT_EQ(records.identity(), identity);
   EXPECT_EQ(records.StoredAs(partition), copy);
-  EXPECT_EQ(records.SetAside(), std::vector{partition});
-  ASSERT_TRUE(records.DropSetAside(partition));
+  EXPECT_EQ(records.SetAside(), std::vector{FirstStorageId(partition)});
+  ASSERT_TRUE(records.DropSetAside(FirstStorageId(partition)));
   EXPECT_TRUE(records.SetAside().empty());
-  EXPECT_EQ(records.StoredAs(PartitionId{6}), PartitionId{6});
-  EXPECT_EQ(LocalRecords::PartitionOf(copy), partition);
-  EXPECT_NE(records.NumberOfNextCopy(partition), copy);
+  EXPECT_EQ(records.StoredAs(PartitionId{6}), StorageId{6});
+  EXPECT_EQ(PartitionOf(copy), partition);
+  EXPECT_NE(records.StorageIdOfNextCopy(partition), copy);
 }
 
 TEST(LocalRecordsTest, SizesAreThereAfterARestart) {
@@ -55,7 +55,7 @@ TEST(LocalRecordsTest, ANodeThatJoinsAnewSetsItsDataAside) {
   kv::MemoryStore store;
   const Rejoining joining{
       .before = {NodeId{3}, NodeId{2}}, .incarnation = 7, .addresses = {"a:1", "b:2"}};
-  const PartitionId copy = LocalRecords::NextNumber(PartitionId{5});
+  const StorageId copy = NextStorageId(StorageId{5});
   {
     LocalRecords records(store);
     ASSERT_TRUE(records.Load());
@@ -67,14 +67,14 @@ TEST(LocalRecordsTest, ANodeThatJoinsAnewSetsItsDataAside) {
     LocalRecords records(store);
     ASSERT_TRUE(records.Load());
     EXPECT_EQ(records.rejoining(), joining);
-    ASSERT_TRUE(records.SaveRejoined(identity, {{PartitionId{5}, copy}}));
+    ASSERT_TRUE(records.SaveRejoined(identity, {{StorageId{5}, copy}}));
   }
   store.Crash(0);
   LocalRecords records(store);
   ASSERT_TRUE(records.Load());
   EXPECT_EQ(records.identity(), identity);
   EXPECT_EQ(records.StoredAs(PartitionId{5}), copy);
-  EXPECT_EQ(records.SetAside(), std::vector{PartitionId{5}});
+  EXPECT_EQ(records.SetAside(), std::vector{StorageId{5}});
   EXPECT_EQ(records.rejoining(), joining);
   ASSERT_TRUE(records.ForgetRejoining());
   EXPECT_FALSE(records.rejoining());

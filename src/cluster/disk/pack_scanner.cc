@@ -54,12 +54,12 @@ PackScanner::PackScanner(Deps deps) : deps_(std::move(deps)) {
   const Result<std::string> text = deps_.env.files.ReadFile(deps_.data.scrub());
   std::int64_t last_pass = 0;
   std::int64_t this_pass = 0;
-  PartitionId number;
+  StorageId storage_id;
   if (std::istringstream words(text ? *text : "");
-      words >> last_pass >> this_pass >> number.value) {
+      words >> last_pass >> this_pass >> storage_id.value) {
     last_pass_ = microseconds(last_pass);
     this_pass_ = microseconds(this_pass);
-    number_ = number;
+    storage_id_ = storage_id;
   }
 }
 
@@ -95,18 +95,18 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
       bytes += std::max(kStepBytesMin, QUORATE_TRY(ReadLfsPiece()));
     } else if (lfs_ranges_left_ > 0) {
       QUORATE_TRY(ListNextLfsFiles());
-    } else if (!numbers_.empty()) {
+    } else if (!storage_ids_.empty()) {
       bytes += kStepBytesMin;
       const Status listed = ListNextReplica();
       if (env::IsShortage(listed)) {
-        numbers_.push_front(number_);
+        storage_ids_.push_front(storage_id_);
         lfs_ranges_left_ = 0;
       }
       QUORATE_TRY(listed);
     } else {
       last_pass_ = this_pass_.load();
       this_pass_ = microseconds(0);
-      number_ = {};
+      storage_id_ = {};
       listed_ = false;
       shared_.clear();
       return Save();
@@ -117,8 +117,8 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
 
 // A replica that is copied here later is checked while it arrives.
 void PackScanner::BeginPass() {
-  const std::vector<PartitionId> numbers = deps_.list_replicas();
-  numbers_.assign(std::ranges::lower_bound(numbers, number_), numbers.end());
+  const std::vector<StorageId> storage_ids = deps_.list_replicas();
+  storage_ids_.assign(std::ranges::lower_bound(storage_ids, storage_id_), storage_ids.end());
   listed_ = true;
   if (this_pass_.load().count() == 0) {
     this_pass_ = deps_.env.wall.Now();
@@ -126,9 +126,9 @@ void PackScanner::BeginPass() {
 }
 
 Status PackScanner::ListNextReplica() {
-  number_ = numbers_.front();
-  numbers_.pop_front();
-  const std::optional<git::ObjectFormat> format = deps_.find_format(number_);
+  storage_id_ = storage_ids_.front();
+  storage_ids_.pop_front();
+  const std::optional<git::ObjectFormat> format = deps_.find_format(storage_id_);
   if (!format) {
     return Ok();
   }
@@ -136,30 +136,30 @@ Status PackScanner::ListNextReplica() {
   if (deps_.reads_only_packs) {
     return ListPacks();
   }
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number_, deps_.store));
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id_, deps_.store));
   lfs_ranges_left_ = QUORATE_TRY(snapshot.HasHadLfsFiles()) ? 256 : 0;
-  if (Status listed = objects::CheckFolders(deps_.env.files, deps_.data.partition(number_));
+  if (Status listed = objects::CheckFolders(deps_.env.files, deps_.data.partition(storage_id_));
       !listed) {
     if (!env::IsShortage(listed)) {
-      deps_.on_suspicion(number_, listed.error());
+      deps_.on_suspicion(storage_id_, listed.error());
     }
     return listed;
   }
   QUORATE_TRY(ListPacks());
-  const std::string objects = deps_.data.partition(number_) + "/objects";
+  const std::string objects = deps_.data.partition(storage_id_) + "/objects";
   if (!deps_.env.files.Exists(objects + "/pack")) {
     return Ok();
   }
   if (const auto indexes = objects::ListDerivedIndexes(deps_.env.files, objects)) {
     files_.insert(files_.end(), indexes->begin(), indexes->end());
   } else {
-    deps_.on_damaged_index(number_);
+    deps_.on_damaged_index(storage_id_);
   }
   return Ok();
 }
 
 Status PackScanner::ListPacks() {
-  const std::string folder = deps_.data.partition(number_) + "/objects/pack";
+  const std::string folder = deps_.data.partition(storage_id_) + "/objects/pack";
   Result<std::vector<std::string>> names = deps_.env.files.List(folder);
   if (!names && names.error().code() == Code::kNotFound) {
     return Ok();
@@ -216,14 +216,14 @@ void PackScanner::EndFile(const Result<bool>& intact) {
   const bool differs = intact && !*intact;
   const bool is_lost = differs || (!intact && env::IsDeviceError(intact.error()));
   if (!(intact && *intact) && !IsPartOfPack(path)) {
-    deps_.on_damaged_index(number_);
+    deps_.on_damaged_index(storage_id_);
   } else if ((is_lost && env::HasOtherNames(path)) ||
              (differs && !MayBeTorn(deps_.env.files, path))) {
-    deps_.on_damaged_pack(number_, path, differs ? DiffersFromChecksum(path) : intact.error());
+    deps_.on_damaged_pack(storage_id_, path, differs ? DiffersFromChecksum(path) : intact.error());
   } else if (differs) {
-    deps_.on_suspicion(number_, DiffersFromChecksum(path));
+    deps_.on_suspicion(storage_id_, DiffersFromChecksum(path));
   } else if (!intact && intact.error().code() != Code::kNotFound) {  // Else its inventory decides.
-    deps_.on_suspicion(number_, intact.error());
+    deps_.on_suspicion(storage_id_, intact.error());
   }
   check_.reset();
   files_.pop_front();
@@ -254,7 +254,7 @@ void PackScanner::Remember(const std::string& path, bool intact) {
 // From the records, so that a lost file is noticed.
 Status PackScanner::ListNextLfsFiles() {
   const std::string prefix = fmt::format("{}{:02x}", txn::kLfsFilePrefix, --lfs_ranges_left_);
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number_, deps_.store));
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id_, deps_.store));
   return snapshot.ForEachKey(prefix, [this](std::string_view key, std::string_view) {
     if (const auto id = txn::IdOfLfsFileKey(key)) {
       lfs_files_.push_back(*id);
@@ -265,7 +265,7 @@ Status PackScanner::ListNextLfsFiles() {
 
 Result<std::uint64_t> PackScanner::ReadLfsPiece() {
   const Sha256Digest id = lfs_files_.front();
-  const std::string path = deps_.data.partition(number_) + "/" + objects::NameOfLfsFile(id);
+  const std::string path = deps_.data.partition(storage_id_) + "/" + objects::NameOfLfsFile(id);
   if (!lfs_hasher_) {
     if (const std::optional<bool> intact = RecallIntact(path)) {
       EndLfsFile(path, *intact);
@@ -295,13 +295,14 @@ Result<std::uint64_t> PackScanner::ReadLfsPiece() {
 void PackScanner::EndLfsFile(const std::string& path, const Result<bool>& intact) {
   if (!intact || !*intact) {
     // It may have been pruned since it was listed.
-    const Result<txn::Snapshot> now = txn::Snapshot::Take(number_, deps_.store);
+    const Result<txn::Snapshot> now = txn::Snapshot::Take(storage_id_, deps_.store);
     const auto file = now ? txn::FindLfsFile(*now, lfs_files_.front()) : now.error();
     if (intact && (!file || *file)) {
       objects::DoubtLfsFile(path);
-      deps_.on_damaged_lfs_file(number_, Error(Code::kCorruption, path + " does not match its id"));
+      deps_.on_damaged_lfs_file(storage_id_,
+                                Error(Code::kCorruption, path + " does not match its id"));
     } else if (!file || *file) {
-      deps_.on_suspicion(number_, intact.error());
+      deps_.on_suspicion(storage_id_, intact.error());
     }
   }
   lfs_hasher_.reset();
@@ -316,7 +317,7 @@ Status PackScanner::Save() {
   saved_at_ = deps_.env.clock.Monotonic();
   return deps_.env.files.WriteFile(deps_.data.scrub(),
                                    fmt::format("{} {} {}\n", last_pass_.load().count(),
-                                               this_pass_.load().count(), number_.value));
+                                               this_pass_.load().count(), storage_id_.value));
 }
 
 }  // namespace quorate::cluster

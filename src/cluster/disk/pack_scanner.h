@@ -34,18 +34,18 @@ class PackScanner {
     const DataDirectory& data;
     const kv::Store& store;
     std::chrono::microseconds interval;  // From the beginning of one pass to that of the next.
-    // The numbers (LocalRecords) of the replicas in use, ascending. Some may have no folder.
-    std::function<std::vector<PartitionId>()> list_replicas;
-    // Nothing: the data under this number is not a replica in use.
-    std::function<std::optional<git::ObjectFormat>(PartitionId number)> find_format;
+    // Returns the replicas in use, ascending. Some may have no folder.
+    std::function<std::vector<StorageId>()> list_replicas;
+    // Returns `nullopt` if the data is not a replica in use.
+    std::function<std::optional<git::ObjectFormat>(StorageId storage_id)> find_format;
     // A file or folder cannot be read, or a power cut may have torn it.
-    std::function<void(PartitionId number, const Error& why)> on_suspicion;
+    std::function<void(StorageId storage_id, const Error& why)> on_suspicion;
     // The pack or pack index at `path` is damaged.
-    std::function<void(PartitionId number, const std::string& path, const Error& why)>
+    std::function<void(StorageId storage_id, const std::string& path, const Error& why)>
         on_damaged_pack;
-    std::function<void(PartitionId number, const Error& why)> on_damaged_lfs_file;
+    std::function<void(StorageId storage_id, const Error& why)> on_damaged_lfs_file;
     // For a derived index (objects/derived_indexes.h).
-    std::function<void(PartitionId number)> on_damaged_index;
+    std::function<void(StorageId storage_id)> on_damaged_index;
     // If set, a pass begins whenever this returns true, and DATA/scrub is not used.
     std::function<bool()> is_wanted{};
     // Changes when a damaged file is replaced under its name.
@@ -96,15 +96,15 @@ class PackScanner {
   // These three are stored. Times count from 1970, and 0 is none.
   std::atomic<std::chrono::microseconds> last_pass_{};  // When the last complete pass began.
   std::atomic<std::chrono::microseconds> this_pass_{};  // When the one under way began.
-  PartitionId number_{};                                // Of the replica that is being read.
+  StorageId storage_id_{};                              // Of the replica that is being read.
 
-  bool listed_ = false;              // numbers_ belongs to this pass.
-  std::deque<PartitionId> numbers_;  // That are still to be read.
+  bool listed_ = false;                // storage_ids_ belongs to this pass.
+  std::deque<StorageId> storage_ids_;  // That are still to be read.
   git::ObjectFormat format_ = git::ObjectFormat::kSha1;
-  std::deque<std::string> files_;  // Of number_. The first one is being read.
+  std::deque<std::string> files_;  // Of storage_id_. The first one is being read.
   std::uint64_t offset_ = 0;
   std::optional<git::TrailerCheck> check_;
-  // The LFS files of number_ follow its packs. They are listed by the first byte of their ids.
+  // The LFS files of storage_id_ follow its packs. They are listed by the first byte of their ids.
   int lfs_ranges_left_ = 0;
   std::deque<Sha256Digest> lfs_files_;
   std::optional<Sha256Hasher> lfs_hasher_;

@@ -21,27 +21,27 @@ std::string PathOfSuspects(const std::string& data) {
 
 // The file has the numbers first, and then the verdicts (docs/formats/data_directory.md).
 std::string EncodeSuspects(const DamageVerdicts& suspects) {
-  std::string numbers;
+  std::string ids;
   std::string verdicts;
-  for (const auto& [number, verdict] : suspects) {
-    numbers += fmt::format("{}\n", number.value);
+  for (const auto& [storage_id, verdict] : suspects) {
+    ids += fmt::format("{}\n", storage_id.value);
     if (verdict.damage != KnownDamage::kNone) {
-      verdicts += fmt::format("damaged {} {}{}{}{}\n", number.value,
+      verdicts += fmt::format("damaged {} {}{}{}{}\n", storage_id.value,
                               kKnownDamageNames.at(static_cast<std::size_t>(verdict.damage)),
                               verdict.fenced ? " fenced" : "", verdict.serves ? " serves" : "",
                               verdict.unchecked ? " unchecked" : "");
     }
   }
-  return numbers + verdicts;
+  return ids + verdicts;
 }
 
 void ReadVerdict(std::istringstream& words, DamageVerdicts& suspects) {
-  PartitionId number;
+  StorageId storage_id;
   std::string word;
-  if (!(words >> word >> number.value) || word != "damaged" || !(words >> word)) {
+  if (!(words >> word >> storage_id.value) || word != "damaged" || !(words >> word)) {
     return;
   }
-  const auto suspect = suspects.find(number);
+  const auto suspect = suspects.find(storage_id);
   const auto name = std::ranges::find(kKnownDamageNames, word);
   if (suspect == suspects.end() || name == kKnownDamageNames.end()) {
     return;
@@ -66,8 +66,8 @@ Result<DamageVerdicts> LoadSuspects(const std::string& data, env::FileSystem& fi
   std::istringstream lines(text ? *text : "");
   for (std::string line; std::getline(lines, line);) {
     std::istringstream words(line);
-    if (PartitionId number; words >> number.value) {
-      suspects.try_emplace(number);
+    if (StorageId storage_id; words >> storage_id.value) {
+      suspects.try_emplace(storage_id);
     } else {
       words.clear();
       ReadVerdict(words, suspects);

@@ -33,8 +33,7 @@ struct DamageVerdict {
   friend bool operator==(const DamageVerdict&, const DamageVerdict&) = default;
 };
 
-// By the number of the replica's data (LocalRecords).
-using DamageVerdicts = std::map<PartitionId, DamageVerdict>;
+using DamageVerdicts = std::map<StorageId, DamageVerdict>;
 
 // `data` is the data directory. Skips lines that it cannot parse. A missing file is empty.
 Result<DamageVerdicts> LoadSuspects(const std::string& data, env::FileSystem& files);

@@ -19,11 +19,11 @@ class SuspectsFileTest : public testing::Test {
 
 TEST_F(SuspectsFileTest, VerdictsFollowTheNumbersThatEarlierReleasesRead) {
   const DamageVerdicts suspects = {
-      {PartitionId{2}, {.damage = KnownDamage::kObjects, .fenced = true}},
-      {PartitionId{3}, {}},
-      {PartitionId{4}, {.damage = KnownDamage::kReferences, .serves = true}},
-      {PartitionId{5}, {.damage = KnownDamage::kLfsFiles}},
-      {PartitionId{6}, {.damage = KnownDamage::kUnreadable}}};
+      {StorageId{2}, {.damage = KnownDamage::kObjects, .fenced = true}},
+      {StorageId{3}, {}},
+      {StorageId{4}, {.damage = KnownDamage::kReferences, .serves = true}},
+      {StorageId{5}, {.damage = KnownDamage::kLfsFiles}},
+      {StorageId{6}, {.damage = KnownDamage::kUnreadable}}};
 
   ASSERT_TRUE(SaveSuspects(suspects, folder_.path(), files_));
 
@@ -42,7 +42,7 @@ TEST_F(SuspectsFileTest, ALineThatCannotBeReadIsNoVerdict) {
       path_, "2\n?\n3\n\ndamaged 2 obj\ndamaged 7 objects\ndamaged 3\nmended 3 objects\n"));
 
   EXPECT_EQ(LoadSuspects(folder_.path(), files_).value(),
-            (DamageVerdicts{{PartitionId{2}, {}}, {PartitionId{3}, {}}}));
+            (DamageVerdicts{{StorageId{2}, {}}, {StorageId{3}, {}}}));
 }
 
 }  // namespace

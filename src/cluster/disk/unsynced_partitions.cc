@@ -6,14 +6,14 @@
 
 namespace quorate::cluster {
 
-void UnsyncedPartitions::Add(PartitionId partition, Lsn applied) {
+void UnsyncedPartitions::Add(StorageId storage_id, Lsn applied) {
   const MutexLock lock(mutex_);
-  applied_.insert_or_assign(partition, applied);
+  applied_.insert_or_assign(storage_id, applied);
 }
 
-Lsn UnsyncedPartitions::Take(PartitionId partition) {
+Lsn UnsyncedPartitions::Take(StorageId storage_id) {
   const MutexLock lock(mutex_);
-  const auto found = applied_.extract(partition);
+  const auto found = applied_.extract(storage_id);
   return found ? found.mapped() : Lsn{};
 }
 
@@ -27,10 +27,10 @@ UnsyncedPartitions::Applied UnsyncedPartitions::List() const {
 Status UnsyncedPartitions::Synced(const Applied& synced) {
   const MutexLock lock(mutex_);
   kv::WriteBatch records;
-  for (const auto& [partition, applied] : synced) {
-    const auto found = applied_.find(partition);
+  for (const auto& [storage_id, applied] : synced) {
+    const auto found = applied_.find(storage_id);
     if (found != applied_.end() && found->second == applied) {
-      txn::RecordObjectsDurable(partition, applied, records);
+      txn::RecordObjectsDurable(storage_id, applied, records);
       applied_.erase(found);
     }
   }

@@ -19,7 +19,7 @@ namespace quorate::cluster {
 
 class UnsyncedPartitions {
  public:
-  using Applied = std::map<PartitionId, Lsn>;
+  using Applied = std::map<StorageId, Lsn>;
 
   // `store` outlives it.
   explicit UnsyncedPartitions(kv::Store& store) : store_(store) {}
@@ -27,12 +27,12 @@ class UnsyncedPartitions {
   UnsyncedPartitions(const UnsyncedPartitions&) = delete;
   UnsyncedPartitions& operator=(const UnsyncedPartitions&) = delete;
 
-  // `partition` was closed, and has installed the objects of every entry up to `applied`.
-  void Add(PartitionId partition, Lsn applied);
+  // `storage_id` was closed, and has installed the objects of every entry up to `applied`.
+  void Add(StorageId storage_id, Lsn applied);
 
-  // `partition` is about to be opened or destroyed: no record of it is written from now on. Returns
+  // `storage_id` is about to be opened or destroyed: no record of it is written from now on. Returns
   // what Add() was told, or 0.
-  Lsn Take(PartitionId partition);
+  Lsn Take(StorageId storage_id);
 
   // All that are closed now. Taken before a sync, and given to Synced() after it.
   Applied List() const;

@@ -74,9 +74,9 @@ Result<ManifestEnd> ReadManifestEnd(const std::string& database, env::FileSystem
 }
 
 // Whether the replica surely has objects or LFS files that its log cannot install again.
-Result<bool> NeedsFolder(PartitionId number, const kv::Store& store) {
+Result<bool> NeedsFolder(StorageId storage_id, const kv::Store& store) {
   constexpr RepositoryId kOnlyRepository{1};
-  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(number, store));
+  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(storage_id, store));
   const Lsn durable = QUORATE_TRY(state.ObjectsDurable());
   std::string ref;
   QUORATE_TRY(state.ForEachRef(kOnlyRepository, "", [&ref](const txn::Ref& one) {
@@ -107,14 +107,14 @@ bool HasStoredData(const std::string& folder, env::FileSystem& files) {
 }
 
 // Validates a volume without a mark. The loss of some folders is damage to their replicas, and stops no start.
-Result<bool> LacksAllFolders(const std::vector<PartitionId>& folders, const MarkedStore& store) {
+Result<bool> LacksAllFolders(const std::vector<StorageId>& folders, const MarkedStore& store) {
   bool needs_one = false;
-  for (const PartitionId number : QUORATE_TRY(store.logs.Partitions())) {
-    if (store.records.StoredAs(LocalRecords::PartitionOf(number)) != number) {
+  for (const StorageId storage_id : QUORATE_TRY(store.logs.StorageIds())) {
+    if (store.records.StoredAs(PartitionOf(storage_id)) != storage_id) {
       continue;
     }
-    if (const Result<bool> needs = NeedsFolder(number, store.store); needs && *needs) {
-      if (std::ranges::binary_search(folders, number)) {
+    if (const Result<bool> needs = NeedsFolder(storage_id, store.store); needs && *needs) {
+      if (std::ranges::binary_search(folders, storage_id)) {
         return false;
       }
       needs_one = true;
@@ -125,12 +125,12 @@ Result<bool> LacksAllFolders(const std::vector<PartitionId>& folders, const Mark
 
 // Leaves out the mounts whose replica is gone.
 Result<MarkRecord> ReadMarkRecord(const MarkedStore& store,
-                                  const std::set<PartitionId>& further_mounts) {
+                                  const std::set<StorageId>& further_mounts) {
   MarkRecord record = QUORATE_TRY(store.records.ReadMarks());
   record.mounts.insert(further_mounts.begin(), further_mounts.end());
-  std::erase_if(record.mounts, [&store](PartitionId number) {
-    return store.records.StoredAs(LocalRecords::PartitionOf(number)) != number ||
-           !MayHaveReplica(store.logs, number);
+  std::erase_if(record.mounts, [&store](StorageId storage_id) {
+    return store.records.StoredAs(PartitionOf(storage_id)) != storage_id ||
+           !MayHaveReplica(store.logs, storage_id);
   });
   return record;
 }
@@ -146,7 +146,7 @@ VolumeMarks::VolumeMarks(const DataDirectory& data, env::FileSystem& files)
 }
 
 bool VolumeMarks::HadStore() const {
-  const Result<std::vector<PartitionId>> folders = data_.PartitionDirectories();
+  const Result<std::vector<StorageId>> folders = data_.PartitionDirectories();
   return data_.bootstrapped() || of_root_ || of_partitions_ || (folders && !folders->empty());
 }
 
@@ -194,7 +194,7 @@ VolumeMarks::Finding VolumeMarks::Compare(const MarkedStore& store) const {
 // The store of a directory of version 2 has replicas, but no identity.
 VolumeMarks::Finding VolumeMarks::CheckStoreIsNew(const MarkedStore& store) const {
   const bool is_lost =
-      of_root_ || of_partitions_ || (HadStore() && QUORATE_TRY(store.logs.Partitions()).empty());
+      of_root_ || of_partitions_ || (HadStore() && QUORATE_TRY(store.logs.StorageIds()).empty());
   return is_lost ? FaultOf(FaultKind::kStore,
                            fmt::format("the store in {} has lost the records of this node",
                                        data_.database()))
@@ -212,10 +212,10 @@ std::optional<DiskFault> VolumeMarks::FindForeign(const NodeIdentity& identity,
   if (partitions_differ) {
     return ForeignVolume(FaultKind::kForeign, data_.partitions(), of_partitions_->identity);
   }
-  for (const PartitionId number : record.mounts) {
-    if (const Result<NodeMark> mark = ReadNodeMark(data_.partition(number), files_);
+  for (const StorageId storage_id : record.mounts) {
+    if (const Result<NodeMark> mark = ReadNodeMark(data_.partition(storage_id), files_);
         IsForeignMark(mark, identity, record)) {
-      return ForeignVolume(FaultKind::kForeign, data_.partition(number), mark->identity);
+      return ForeignVolume(FaultKind::kForeign, data_.partition(storage_id), mark->identity);
     }
   }
   return std::nullopt;
@@ -223,14 +223,14 @@ std::optional<DiskFault> VolumeMarks::FindForeign(const NodeIdentity& identity,
 
 VolumeMarks::Finding VolumeMarks::CompareObjects(const MarkedStore& store,
                                                  const MarkRecord& record) const {
-  const Result<std::vector<PartitionId>> listed = data_.PartitionDirectories();
+  const Result<std::vector<StorageId>> listed = data_.PartitionDirectories();
   if (!listed && listed.error().code() != Code::kNotFound) {
     return FaultOf(FaultKind::kObjects, listed.error().message());
   }
-  for (const PartitionId number : record.mounts) {
-    if (!HasNodeMark(data_.partition(number), files_)) {
+  for (const StorageId storage_id : record.mounts) {
+    if (!HasNodeMark(data_.partition(storage_id), files_)) {
       return NotMounted(FaultKind::kObjects,
-                        of_partitions_ ? data_.partition(number) : data_.partitions());
+                        of_partitions_ ? data_.partition(storage_id) : data_.partitions());
     }
   }
   if (of_partitions_) {
@@ -238,11 +238,11 @@ VolumeMarks::Finding VolumeMarks::CompareObjects(const MarkedStore& store,
                ? OlderVolume(FaultKind::kObjects, data_.partitions())
                : std::nullopt;
   }
-  const std::vector<PartitionId> folders = listed ? *listed : std::vector<PartitionId>();
+  const std::vector<StorageId> folders = listed ? *listed : std::vector<StorageId>();
   const bool was_marked = record.generation > 0 || of_root_;
   const bool is_absent = of_partitions_.error().code() == Code::kNotFound;
-  const auto has_data = [this](PartitionId number) {
-    return HasStoredData(data_.partition(number), files_);
+  const auto has_data = [this](StorageId storage_id) {
+    return HasStoredData(data_.partition(storage_id), files_);
   };
   if ((was_marked && is_absent && std::ranges::none_of(folders, has_data)) ||
       QUORATE_TRY(LacksAllFolders(folders, store))) {
@@ -286,7 +286,7 @@ bool VolumeMarks::SetOthers(std::vector<std::string> others) {
 void VolumeMarks::NoteVolume(const std::string& path) {
   if (const std::uint64_t number = NumberAfter(data_.partitions() + "/", path); number != 0) {
     const MutexLock lock(writing_);
-    mounts_.insert(PartitionId{number});
+    mounts_.insert(StorageId{number});
   }
 }
 
@@ -339,10 +339,10 @@ Status VolumeMarks::Write(const MarkedStore& store) {
 
 Status VolumeMarks::WriteMounts(const NodeMark& mark, const MarkRecord& before,
                                 const MarkRecord& after) {
-  for (const PartitionId number : after.mounts) {
-    if (!written_ || !before.mounts.contains(number)) {
-      QUORATE_TRY(files_.CreateDirectories(data_.partition(number)));
-      QUORATE_TRY(WriteNodeMark(data_.partition(number), {.identity = mark.identity}, files_));
+  for (const StorageId storage_id : after.mounts) {
+    if (!written_ || !before.mounts.contains(storage_id)) {
+      QUORATE_TRY(files_.CreateDirectories(data_.partition(storage_id)));
+      QUORATE_TRY(WriteNodeMark(data_.partition(storage_id), {.identity = mark.identity}, files_));
     }
   }
   return Ok();

@@ -79,7 +79,7 @@ class VolumeMarks {
 
   Mutex writing_;  // Held during Write(), and locked before mutex_.
   std::optional<NodeMark> written_ QUORATE_GUARDED_BY(writing_);  // By this process.
-  std::set<PartitionId> mounts_ QUORATE_GUARDED_BY(writing_);
+  std::set<StorageId> mounts_ QUORATE_GUARDED_BY(writing_);
 
   mutable Mutex mutex_;
   NodeMark known_ QUORATE_GUARDED_BY(mutex_);  // The basis of the next mark.

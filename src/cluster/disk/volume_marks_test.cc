@@ -94,9 +94,9 @@ TEST(VolumeMarksTest, NoPowerCutWhileMarkingLooksLikeAFault) {
 
 TEST(VolumeMarksTest, TheDiskOfOneReplicaIsNeededAsLongAsThatReplica) {
   MarkedNode node;
-  const PartitionId number{5};
-  const std::string mount = node.data->partition(number);
-  ASSERT_TRUE(node.world.store().Install(number, {.replica = ReplicaId{1}, .incarnation = 1},
+  const StorageId storage_id{5};
+  const std::string mount = node.data->partition(storage_id);
+  ASSERT_TRUE(node.world.store().Install(storage_id, {.replica = ReplicaId{1}, .incarnation = 1},
                                          {.term = Term{1}, .vote = {}, .commit = Lsn{9}},
                                          {.lsn = Lsn{9}, .term = Term{1}}, "members"));
   VolumeMarks marks(*node.data, node.files);
@@ -109,7 +109,7 @@ TEST(VolumeMarksTest, TheDiskOfOneReplicaIsNeededAsLongAsThatReplica) {
   EXPECT_EQ(node.Fault(), DiskFault::Kind::kForeign);
   ASSERT_TRUE(RemoveNodeMark(mount, node.files));
   EXPECT_EQ(node.Fault(), DiskFault::Kind::kObjects);
-  ASSERT_TRUE(node.world.store().Destroy(number));
+  ASSERT_TRUE(node.world.store().Destroy(storage_id));
   EXPECT_EQ(node.Fault(), std::nullopt);
 }
 
@@ -117,7 +117,7 @@ TEST(VolumeMarksTest, TemporaryFilesDoNotPassForTheDisk) {
   MarkedNode node;
   ASSERT_TRUE(node.Mark(node.files));
   ASSERT_TRUE(RemoveNodeMark(node.data->partitions(), node.files));
-  const std::string packs = node.data->partition(PartitionId{5}) + "/objects/pack";
+  const std::string packs = node.data->partition(StorageId{5}) + "/objects/pack";
   ASSERT_TRUE(node.files.CreateDirectories(packs));
   ASSERT_TRUE(node.files.WriteFile(packs + "/tmp_pack_a", ""));
   EXPECT_EQ(node.Fault(), DiskFault::Kind::kObjects);

@@ -119,10 +119,10 @@ Result<UpkeepSweep::Overdue> UpkeepSweep::FindOverdue(PartitionId partition) con
   if (!record || record->state != CatalogRecord::State::kReady) {
     return Overdue();
   }
-  const PartitionId number = deps_.records.StoredAs(partition);
-  const log::Member stored = QUORATE_TRY(deps_.stores.logs->FindMember(number));
+  const StorageId storage_id = deps_.records.StoredAs(partition);
+  const log::Member stored = QUORATE_TRY(deps_.stores.logs->FindMember(storage_id));
   const auto conf = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
-  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number, *deps_.stores.store));
+  const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id, *deps_.stores.store));
   const microseconds now = deps_.env.wall.Now();
   const auto if_passed = [now](DueTime due) { return due && *due <= now ? due : DueTime(); };
   Overdue overdue;
@@ -132,8 +132,9 @@ Result<UpkeepSweep::Overdue> UpkeepSweep::FindOverdue(PartitionId partition) con
     overdue.prune = due.any() ? DueTime(now - due.late.value_or(microseconds(0))) : DueTime();
   }
   // Unreadable packs must not hide that the pruning is overdue.
-  if (const Result<DueTime> due = FindRepackDue(
-          snapshot, deps_.env.files, deps_.data.partition(number), deps_.options.objects, now)) {
+  if (const Result<DueTime> due =
+          FindRepackDue(snapshot, deps_.env.files, deps_.data.partition(storage_id),
+                        deps_.options.objects, now)) {
     overdue.repack = if_passed(*due);
   }
   // An open replica knows better.

@@ -103,11 +103,11 @@ Result<std::vector<NodeId>> Objections::ReadCatalogVoters() const {
 }
 
 Result<bool> Objections::HasVote() const {
-  for (const PartitionId number : QUORATE_TRY(deps_.stores.logs->Partitions())) {
-    if (deps_.records.StoredAs(LocalRecords::PartitionOf(number)) != number) {
+  for (const StorageId storage_id : QUORATE_TRY(deps_.stores.logs->StorageIds())) {
+    if (deps_.records.StoredAs(PartitionOf(storage_id)) != storage_id) {
       continue;
     }
-    const log::Member member = QUORATE_TRY(deps_.stores.logs->FindMember(number));
+    const log::Member member = QUORATE_TRY(deps_.stores.logs->FindMember(storage_id));
     const std::vector<ReplicaId> voters = QUORATE_TRY(DecodeAllVoters(member));
     if (std::ranges::count(voters, member.identity.replica) > 0) {
       return true;

@@ -15,10 +15,11 @@ namespace {
 
 constexpr std::size_t kClosestRelatives = 32;
 
-Result<std::optional<objects::Inventory>> LoadInventory(PartitionId number, const kv::Store& store,
+Result<std::optional<objects::Inventory>> LoadInventory(StorageId storage_id,
+                                                        const kv::Store& store,
                                                         env::FileSystem& files,
                                                         const std::string& root) {
-  return InventoryRecord::Load(QUORATE_TRY(txn::Snapshot::Take(number, store)), files, root);
+  return InventoryRecord::Load(QUORATE_TRY(txn::Snapshot::Take(storage_id, store)), files, root);
 }
 
 }  // namespace
@@ -60,9 +61,9 @@ std::set<std::string> ListPacksLostByRelatives(PartitionId partition, const Cata
                                                env::FileSystem& files) {
   std::set<std::string> lost;
   for (const PartitionId relative : catalog.ListFamily(partition, kClosestRelatives)) {
-    const PartitionId number = records.StoredAs(relative);
-    const std::string root = data.partition(number);
-    const auto inventory = LoadInventory(number, store, files, root);
+    const StorageId storage_id = records.StoredAs(relative);
+    const std::string root = data.partition(storage_id);
+    const auto inventory = LoadInventory(storage_id, store, files, root);
     if (!inventory || !inventory->has_value()) {
       continue;
     }

@@ -73,9 +73,10 @@ Status Partition::Bootstrap(PartitionId id, ReplicaId self, const std::vector<Re
   consensus::ConfState first;
   first.voters = voters;
   const log::Identity identity{.replica = self, .incarnation = random.Next()};
-  Status written = logs.Bootstrap(id, identity, first.Encode());
+  Status written = logs.Bootstrap(FirstStorageId(id), identity, first.Encode());
   if (!written && written.error().code() == Code::kAlreadyExists) {
-    QUORATE_TRY(logs.FindMember(id));  // Unless it is the tombstone of an earlier one.
+    QUORATE_TRY(
+        logs.FindMember(FirstStorageId(id)));  // Unless it is the tombstone of an earlier one.
     return Ok();
   }
   return written;
@@ -138,7 +139,7 @@ Partition::~Partition() {
 }
 
 Status Partition::OpenParts() {
-  const log::Member member = QUORATE_TRY(stores_->logs->FindMember(stored_as()));
+  const log::Member member = QUORATE_TRY(stores_->logs->FindMember(options_.storage_id));
   const auto members = QUORATE_TRY(consensus::ConfState::Decode(member.conf_state));
   replica_ = member.identity.replica;
   alone_at_start_ = members.voters == std::vector{replica_} && !members.joint();
@@ -152,7 +153,7 @@ Status Partition::OpenParts() {
     options.window.entries_for_others = kEntriesForOthers;
   }
   transactions_ = txn::TransactionManager::Create(
-      txn::TransactionManagerDeps{.partition = stored_as(),
+      txn::TransactionManagerDeps{.storage_id = options_.storage_id,
                                   .strand = *strand_,
                                   .storage = *storage_,
                                   .log = *log_,
@@ -188,11 +189,12 @@ Status Partition::OpenParts() {
 }
 
 Status Partition::OpenObjects() {
-  const txn::Snapshot stored = QUORATE_TRY(txn::Snapshot::Take(stored_as(), *stores_->store));
+  const txn::Snapshot stored =
+      QUORATE_TRY(txn::Snapshot::Take(options_.storage_id, *stores_->store));
   deleted_ = QUORATE_TRY(stored.FindKey(kRemovedKey)).has_value();
   objects::StoreOwner owner;
   owner.inventory = QUORATE_TRY(InventoryRecord::Load(stored, env_.files, options_.root));
-  owner.save = [this, record = InventoryRecord(*stores_->store, stored_as())](
+  owner.save = [this, record = InventoryRecord(*stores_->store, options_.storage_id)](
                    const objects::Inventory& inventory, bool sync) mutable {
     return record.Save(inventory, transactions_->status().applied, sync);
   };
@@ -212,7 +214,7 @@ Status Partition::OpenObjects() {
 // The files of a stopped partition may be deleted or replaced.
 void Partition::Report(Finding finding, std::string_view reason) const {
   if (options_.on_finding && !end_repack_.stop_requested()) {
-    options_.on_finding(stored_as(), finding, reason);
+    options_.on_finding(options_.storage_id, finding, reason);
   }
 }
 
@@ -263,7 +265,7 @@ std::function<Status(const std::vector<objects::NamedPack>&)> Partition::DropSta
 
 std::unique_ptr<log::LogManager> Partition::MakeLog() {
   if (options_.log_mode == LogMode::kLocal) {
-    return std::make_unique<log::LocalLog>(stored_as(), *strand_, *stores_->logs,
+    return std::make_unique<log::LocalLog>(options_.storage_id, *strand_, *stores_->logs,
                                            log::LocalLogOptions{});
   }
   std::unique_ptr<raft::Replica> replica = MakeReplica();
@@ -299,7 +301,7 @@ std::unique_ptr<raft::Replica> Partition::MakeReplica() {
     return options_.links != nullptr && options_.links->Reaches(NodeOf(member));
   };
   return std::make_unique<raft::Replica>(
-      stored_as(),
+      options_.storage_id,
       raft::Replica::Environment{.strand = *strand_,
                                  .logs = *stores_->logs,
                                  .transport = transport,
@@ -370,12 +372,12 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
     env::Retry retry({.pause = std::chrono::milliseconds(50), .timeout = std::chrono::seconds(3)});
     do {
       transactions_->ForgetLog();
-    } while (QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn < durable &&
+    } while (QUORATE_TRY(stores_->logs->FindTruncated(options_.storage_id)).lsn < durable &&
              !end_repack_.stop_requested() && retry.Pause());
   }
   // Another member may still need a pack by the name that its entry has.
   const Lsn in_no_log =
-      has_others() ? QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn : durable;
+      has_others() ? QUORATE_TRY(stores_->logs->FindTruncated(options_.storage_id)).lsn : durable;
   std::stop_source cancelled;
   const auto cancel = [&cancelled] { cancelled.request_stop(); };
   const std::stop_callback by_caller(options.cancelled, cancel);

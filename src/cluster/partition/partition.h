@@ -62,7 +62,7 @@ struct TransferFile;
 
 struct PartitionOptions {
   PartitionId id;
-  PartitionId stored_as{};  // The number of its data (LocalRecords); 0: its id.
+  StorageId storage_id{};
   LogMode log_mode = LogMode::kRaft;
   std::string root{};  // Where its objects are; empty for a partition without (meta).
   git::ObjectFormat format = git::ObjectFormat::kSha1;
@@ -290,9 +290,6 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Status CommitMeasurement();
   std::unique_ptr<log::LogManager> MakeLog();
   std::unique_ptr<raft::Replica> MakeReplica();
-  PartitionId stored_as() const {
-    return options_.stored_as.value == 0 ? options_.id : options_.stored_as;
-  }
   void OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates);
   void WaitUntilOpen();
   void OpenIfGrown();

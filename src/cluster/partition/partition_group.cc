@@ -76,7 +76,6 @@ void Partition::Step(raft::Message message) {
   const bool was_quiesced = quiesced_ticks_ > 0;
   NoteTraffic(message.bytes);
   const ReplicaId leader = message.from;
-  message.partition = stored_as();
   Needs needs = NeedsOf(message, transactions_->status().applied);
   // This replica was away when the others linked the objects of a fork. It is behind, not damaged.
   if (needs.origin && objects_ != nullptr && options_.on_behind &&

@@ -384,7 +384,7 @@ Status Partition::EraseRemoved(Lsn entry, Erasure erasure) {
     const Result<objects::RepackReport> swept = RepackObjects(
         {.unshares = erasure == Erasure::kAllPacks, .omits_shared = erasure == Erasure::kOwnPacks});
     QUORATE_TRY(SweepLfsFiles());
-    const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(stored_as())).lsn;
+    const Lsn truncated = QUORATE_TRY(stores_->logs->FindTruncated(options_.storage_id)).lsn;
     const bool has_bytes = QUORATE_TRY(HasBytesToErase(*this, erasure));
     // LFS files go without a repack, so a full disk does not keep them.
     const bool packs_are_clean =

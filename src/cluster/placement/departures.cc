@@ -147,9 +147,9 @@ Departures::Remains Departures::ListRemains() const {
     }
   }
   // A replica that has moved counts until it has handed its LFS files over.
-  for (const PartitionId number : deps_.records.SetAside()) {
-    if (deps_.records.StoredAs(LocalRecords::PartitionOf(number)) == number) {
-      remains.lfs_folders.push_back(number);
+  for (const StorageId storage_id : deps_.records.SetAside()) {
+    if (deps_.records.StoredAs(PartitionOf(storage_id)) == storage_id) {
+      remains.lfs_folders.push_back(storage_id);
     }
   }
   return remains;

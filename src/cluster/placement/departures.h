@@ -46,7 +46,7 @@ class Departures {
   struct Remains {
     // Members of their groups, closed replicas, and former members that may have LFS files.
     std::vector<PartitionId> replicas;
-    std::vector<PartitionId> lfs_folders;  // The numbers of replicas that have moved.
+    std::vector<StorageId> lfs_folders;  // The folders of replicas that have moved.
   };
   Remains ListRemains() const;  // Blocks on the store.
   // This node has yet to be unready for long enough.

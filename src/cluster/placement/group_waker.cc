@@ -134,12 +134,12 @@ void GroupWaker::WakeUnfed() {
 
 // What the group of a closed replica may need, as far as its stored members show.
 GroupPlan GroupWaker::PlanClosed(PartitionId partition) const {
-  const PartitionId number = deps_.records.StoredAs(partition);
-  const Result<log::Member> stored = deps_.stores.logs->FindMember(number);
+  const StorageId storage_id = deps_.records.StoredAs(partition);
+  const Result<log::Member> stored = deps_.stores.logs->FindMember(storage_id);
   if (!stored) {
     return {.members = {.complete = true}};
   }
-  const Result<log::StoredReplica> log = deps_.stores.logs->FindReplica(number);
+  const Result<log::StoredReplica> log = deps_.stores.logs->FindReplica(storage_id);
   const auto members = consensus::ConfState::Decode(stored->conf_state);
   // A group that fell asleep has applied its whole log. Otherwise the rest may change the members.
   if (!log || !members || stored->conf_state_lsn < log->last ||

@@ -226,9 +226,9 @@ proto::RemovalReport RemovalWaits::Report(NodeId leaving) const {
   for (const PartitionId partition : remains.replicas) {
     report.add_replicas(partition.value);
   }
-  for (const PartitionId number : remains.lfs_folders) {
-    SetRemovalNote(*report.add_lfs_folders(), LocalRecords::PartitionOf(number),
-                   deps_.data.partition(number) + "/lfs");
+  for (const StorageId storage_id : remains.lfs_folders) {
+    SetRemovalNote(*report.add_lfs_folders(), PartitionOf(storage_id),
+                   deps_.data.partition(storage_id) + "/lfs");
   }
   report.set_announces(deps_.departures.OwesNotice());
   return report;

@@ -35,24 +35,24 @@ std::vector<PartitionId> ReplicaSizes::Poll(std::vector<std::shared_ptr<Partitio
 }
 
 std::uint64_t ReplicaSizes::MeasureLargestFormer() {
-  const std::map<PartitionId, std::uint64_t> known = std::exchange(former_, {});
+  const std::map<StorageId, std::uint64_t> known = std::exchange(former_, {});
   std::uint64_t largest = 0;
   int looks = 0;
-  for (const PartitionId number : deps_.records.SetAside()) {
-    const PartitionId in_use = deps_.records.StoredAs(LocalRecords::PartitionOf(number));
+  for (const StorageId storage_id : deps_.records.SetAside()) {
+    const StorageId in_use = deps_.records.StoredAs(PartitionOf(storage_id));
     const auto awaits_copy = [&] {
-      return number < in_use && !MayHaveReplica(*deps_.stores.logs, in_use);
+      return storage_id < in_use && !MayHaveReplica(*deps_.stores.logs, in_use);
     };
-    if (const auto found = known.find(number); found != known.end()) {
+    if (const auto found = known.find(storage_id); found != known.end()) {
       former_.insert(*found);
     } else if (++looks <= kPollsMax) {
-      former_[number] =
-          awaits_copy() ? MeasureFolder(deps_.env.files, deps_.folder_of(number)).bytes : 0;
+      former_[storage_id] =
+          awaits_copy() ? MeasureFolder(deps_.env.files, deps_.folder_of(storage_id)).bytes : 0;
     } else {
       continue;
     }
-    if (former_[number] >= std::max(kLarge, largest) && awaits_copy()) {
-      largest = former_[number];
+    if (former_[storage_id] >= std::max(kLarge, largest) && awaits_copy()) {
+      largest = former_[storage_id];
     }
   }
   return largest;
@@ -127,10 +127,10 @@ bool ReplicaSizes::MeasureWithRelatives(PartitionId partition) {
 // Without the result the record stays as it is.
 bool ReplicaSizes::Measure(PartitionId partition) {
   LocalRecords& records = deps_.records;
-  const PartitionId number = records.StoredAs(partition);
-  const Result<txn::Snapshot> state = txn::Snapshot::Take(number, *deps_.stores.store);
+  const StorageId storage_id = records.StoredAs(partition);
+  const Result<txn::Snapshot> state = txn::Snapshot::Take(storage_id, *deps_.stores.store);
   const Result<ReplicaSize> measured =
-      state ? MeasureReplica(deps_.env.files, deps_.folder_of(number) + "/objects", *state,
+      state ? MeasureReplica(deps_.env.files, deps_.folder_of(storage_id) + "/objects", *state,
                              HasRelatives(partition))
             : state.error();
   if (!measured) {

@@ -29,7 +29,7 @@ class ReplicaSizes {
     const NodeStores& stores;
     LocalRecords& records;
     const Catalog& catalog;
-    std::function<std::string(PartitionId number)> folder_of;  // DataDirectory::partition()
+    std::function<std::string(StorageId storage_id)> folder_of;  // DataDirectory::partition()
   };
 
   explicit ReplicaSizes(Deps deps) : deps_(std::move(deps)) {}
@@ -67,7 +67,7 @@ class ReplicaSizes {
   PartitionId reviewed_{};            // The last one so far.
   std::chrono::nanoseconds reviews_at_{0};
   bool is_first_review_ = true;
-  std::map<PartitionId, std::uint64_t> former_;  // Bytes, by the number of data that was set aside.
+  std::map<StorageId, std::uint64_t> former_;  // The bytes of replicas that were set aside.
 };
 
 }  // namespace quorate::cluster

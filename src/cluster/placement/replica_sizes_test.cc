@@ -24,15 +24,16 @@ class ReplicaSizesTest : public testing::Test {
     return stores;
   }
   void SetUp() override { ASSERT_TRUE(records_.Load()); }
-  std::string FolderOf(PartitionId number) const {
-    return folder_.path() + "/" + std::to_string(number.value);
+  std::string FolderOf(StorageId storage_id) const {
+    return folder_.path() + "/" + std::to_string(storage_id.value);
   }
-  void SetAside(PartitionId number, std::size_t pack_bytes, std::size_t lfs_bytes) {
+  void SetAside(StorageId storage_id, std::size_t pack_bytes, std::size_t lfs_bytes) {
     for (const auto& [name, bytes] : {std::pair("/objects", pack_bytes), {"/lfs", lfs_bytes}}) {
-      ASSERT_TRUE(env_.files.CreateDirectories(FolderOf(number) + name));
-      ASSERT_TRUE(env_.files.WriteFile(FolderOf(number) + name + "/file", std::string(bytes, 'x')));
+      ASSERT_TRUE(env_.files.CreateDirectories(FolderOf(storage_id) + name));
+      ASSERT_TRUE(
+          env_.files.WriteFile(FolderOf(storage_id) + name + "/file", std::string(bytes, 'x')));
     }
-    ASSERT_TRUE(records_.SaveRejoined({}, {{number, LocalRecords::NextNumber(number)}}));
+    ASSERT_TRUE(records_.SaveRejoined({}, {{storage_id, NextStorageId(storage_id)}}));
   }
 
   const env::TemporaryFolder folder_;
@@ -42,12 +43,12 @@ class ReplicaSizesTest : public testing::Test {
   LocalRecords records_{*stores_.store};
   const std::unique_ptr<env::Strand> strand_ = env_.storage.NewStrand();
   const Catalog catalog_{*strand_, {}};
-  ReplicaSizes sizes_{
-      {env_, stores_, records_, catalog_, [this](PartitionId number) { return FolderOf(number); }}};
+  ReplicaSizes sizes_{{env_, stores_, records_, catalog_,
+                       [this](StorageId storage_id) { return FolderOf(storage_id); }}};
 };
 
 TEST_F(ReplicaSizesTest, ARecordWithoutAReplicaIsDropped) {
-  ASSERT_TRUE(stores_.logs->Join(PartitionId{5}, {.replica = ReplicaId{7}}));
+  ASSERT_TRUE(stores_.logs->Join(StorageId{5}, {.replica = ReplicaId{7}}));
   ASSERT_TRUE(records_.SaveSize(PartitionId{5}, 1ULL << 30));
   ASSERT_TRUE(records_.SaveSize(PartitionId{6}, 1ULL << 30));
   sizes_.Poll({}, {});
@@ -57,14 +58,14 @@ TEST_F(ReplicaSizesTest, ARecordWithoutAReplicaIsDropped) {
 
 TEST_F(ReplicaSizesTest, AFormerReplicaCountsUntilItsCopyIsThere) {
   EXPECT_EQ(sizes_.MeasureLargestFormer(), 0U);
-  ASSERT_NO_FATAL_FAILURE(SetAside(PartitionId{5}, 1 << 20, 2 << 20));
-  ASSERT_NO_FATAL_FAILURE(SetAside(PartitionId{6}, 2 << 20, 0));
+  ASSERT_NO_FATAL_FAILURE(SetAside(StorageId{5}, 1 << 20, 2 << 20));
+  ASSERT_NO_FATAL_FAILURE(SetAside(StorageId{6}, 2 << 20, 0));
   EXPECT_EQ(sizes_.MeasureLargestFormer(), 3U << 20);
 
   ASSERT_TRUE(stores_.logs->Join(records_.StoredAs(PartitionId{5}), {.replica = ReplicaId{7}}));
   EXPECT_EQ(sizes_.MeasureLargestFormer(), 2U << 20);
 
-  ASSERT_TRUE(records_.DropSetAside(PartitionId{6}));
+  ASSERT_TRUE(records_.DropSetAside(StorageId{6}));
   EXPECT_EQ(sizes_.MeasureLargestFormer(), 0U);
 }
 

@@ -231,14 +231,16 @@ Result<DiskRepairReport> RepairDisks(const DiskRepairOptions& options, const Dis
 Result<std::optional<std::string>> MoveUnknownFoldersAside(const DataDirectory& data,
                                                            const log::LogStore& logs,
                                                            env::FileSystem& files) {
-  std::vector<PartitionId> unknown = QUORATE_TRY(data.PartitionDirectories());
-  std::erase_if(unknown, [&logs](PartitionId number) { return MayHaveReplica(logs, number); });
+  std::vector<StorageId> unknown = QUORATE_TRY(data.PartitionDirectories());
+  std::erase_if(unknown,
+                [&logs](StorageId storage_id) { return MayHaveReplica(logs, storage_id); });
   if (unknown.empty()) {
     return std::optional<std::string>();
   }
   const std::string aside = QUORATE_TRY(NewNumberedFolder(data.partitions() + "/set-aside", files));
-  for (const PartitionId number : unknown) {
-    QUORATE_TRY(files.Rename(data.partition(number), fmt::format("{}/{}", aside, number.value)));
+  for (const StorageId storage_id : unknown) {
+    QUORATE_TRY(
+        files.Rename(data.partition(storage_id), fmt::format("{}/{}", aside, storage_id.value)));
   }
   QUORATE_TRY(files.Sync(aside));
   QUORATE_TRY(files.Sync(data.partitions()));

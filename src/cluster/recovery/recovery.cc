@@ -41,14 +41,14 @@ struct CheckedLog {
 };
 
 // Reads what a start would need of the log, with the same checks.
-Result<CheckedLog> CheckLog(PartitionId partition, PartitionId number, const kv::Store& store,
+Result<CheckedLog> CheckLog(PartitionId partition, StorageId storage_id, const kv::Store& store,
                             const log::LogStore& logs) {
-  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(number, store));
+  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(storage_id, store));
   const Lsn durable =
       partition == kMetaPartition ? state.lsn() : QUORATE_TRY(state.ObjectsDurable());
-  const log::Member member = QUORATE_TRY(logs.FindMember(number));
+  const log::Member member = QUORATE_TRY(logs.FindMember(storage_id));
   CheckedLog checked{.stored = {}, .applied = state.lsn()};
-  txn::EntryTrial trial(number, store, state.position());
+  txn::EntryTrial trial(storage_id, store, state.position());
   const auto visit = [&](const consensus::Entry& entry) {
     checked.members_change |=
         entry.type != consensus::EntryType::kNormal && entry.lsn > member.conf_state_lsn;
@@ -63,8 +63,8 @@ Result<CheckedLog> CheckLog(PartitionId partition, PartitionId number, const kv:
     return Ok();
   };
   checked.stored =
-      QUORATE_TRY(logs.Load(number, {.applied = state.position(), .durable = durable}, visit));
-  QUORATE_TRY(logs.CheckContinues(number, checked.stored, state.position()));
+      QUORATE_TRY(logs.Load(storage_id, {.applied = state.position(), .durable = durable}, visit));
+  QUORATE_TRY(logs.CheckContinues(storage_id, checked.stored, state.position()));
   if (checked.mixed) {
     checked.stored.last = trial.last().lsn;
     checked.stored.last_term = trial.last().term;
@@ -72,10 +72,10 @@ Result<CheckedLog> CheckLog(PartitionId partition, PartitionId number, const kv:
   return checked;
 }
 
-Result<ReplicaHistory> ReadHistory(PartitionId number, const CheckedLog& log, std::size_t marks,
+Result<ReplicaHistory> ReadHistory(StorageId storage_id, const CheckedLog& log, std::size_t marks,
                                    const kv::Store& store) {
   HistoryReader reader;
-  QUORATE_TRY(reader.AddApplied(QUORATE_TRY(txn::Snapshot::Take(number, store))));
+  QUORATE_TRY(reader.AddApplied(QUORATE_TRY(txn::Snapshot::Take(storage_id, store))));
   for (const txn::LoggedTransaction& transaction : log.unapplied) {
     reader.Add(transaction.id, transaction.record);
   }
@@ -83,24 +83,24 @@ Result<ReplicaHistory> ReadHistory(PartitionId number, const CheckedLog& log, st
   return std::move(reader).Finish(std::max(committed, log.applied), marks);
 }
 
-ReplicaSummary SummarizeReplica(PartitionId partition, PartitionId number, std::size_t marks,
+ReplicaSummary SummarizeReplica(PartitionId partition, StorageId storage_id, std::size_t marks,
                                 const LocalRecords& records, const kv::Store& store,
                                 const log::LogStore& logs) {
   ReplicaSummary summary{
       .partition = partition, .replica = {}, .last = {}, .voters = {}, .damage = {}};
   const auto read = [&]() -> Status {
-    const CheckedLog log = QUORATE_TRY(CheckLog(partition, number, store, logs));
+    const CheckedLog log = QUORATE_TRY(CheckLog(partition, storage_id, store, logs));
     const auto members = QUORATE_TRY(consensus::ConfState::Decode(log.stored.conf_state));
     summary.replica = log.stored.identity.replica;
     summary.last = {.lsn = log.stored.last, .term = log.stored.last_term};
     summary.applied = log.applied;
-    summary.fenced = QUORATE_TRY(records.IsFenced(number, log.applied)) || log.mixed;
-    summary.set_aside = number != records.StoredAs(partition) || log.mixed;
+    summary.fenced = QUORATE_TRY(records.IsFenced(storage_id, log.applied)) || log.mixed;
+    summary.set_aside = storage_id != records.StoredAs(partition) || log.mixed;
     if (!log.members_change && !members.joint()) {
       summary.voters = members.voters;
     }
     // A replica with unreadable records may still be the only one.
-    const Result<ReplicaHistory> history = ReadHistory(number, log, marks, store);
+    const Result<ReplicaHistory> history = ReadHistory(storage_id, log, marks, store);
     summary.fenced |= !history;
     summary.history = history ? *history : ReplicaHistory();
     return Ok();
@@ -137,10 +137,10 @@ Status ListRepositories(const CatalogKeys& keys, NodeSummary& summary) {
 
 // The catalog as it will be if this replica is chosen. Returns the identities by partition, also of what the end of the log
 // deletes.
-Result<std::map<PartitionId, std::uint64_t>> ReadMeta(PartitionId number, const kv::Store& store,
+Result<std::map<PartitionId, std::uint64_t>> ReadMeta(StorageId storage_id, const kv::Store& store,
                                                       const log::LogStore& logs,
                                                       NodeSummary& summary) {
-  const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(number, store));
+  const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(storage_id, store));
   CatalogKeys keys;
   for (const std::string_view prefix : {kRepositoryKeyPrefix, kNextPartitionKey}) {
     QUORATE_TRY(meta.ForEachKey(prefix, [&keys](std::string_view key, std::string_view value) {
@@ -150,7 +150,7 @@ Result<std::map<PartitionId, std::uint64_t>> ReadMeta(PartitionId number, const 
   }
   NodeSummary applied;
   QUORATE_TRY(ListRepositories(keys, applied));
-  const CheckedLog log = QUORATE_TRY(CheckLog(kMetaPartition, number, store, logs));
+  const CheckedLog log = QUORATE_TRY(CheckLog(kMetaPartition, storage_id, store, logs));
   for (const txn::LoggedTransaction& transaction : log.unapplied) {
     for (const txn::KeyUpdate& update : transaction.keys) {
       if (update.value) {
@@ -180,22 +180,22 @@ Result<std::map<PartitionId, std::uint64_t>> ReadMeta(PartitionId number, const 
 }
 
 // The newest replica of `partition` that was set aside. What an earlier recovery did not choose may be another repository.
-std::optional<PartitionId> FindFormer(PartitionId partition, const LocalRecords& records,
-                                      const log::LogStore& logs) {
-  std::optional<PartitionId> newest;
-  for (const PartitionId number : records.SetAside()) {  // Ascending.
-    if (LocalRecords::PartitionOf(number) == partition && !records.FindUnchosen(number) &&
-        MayHaveReplica(logs, number)) {
-      newest = number;
+std::optional<StorageId> FindFormer(PartitionId partition, const LocalRecords& records,
+                                    const log::LogStore& logs) {
+  std::optional<StorageId> newest;
+  for (const StorageId storage_id : records.SetAside()) {  // Ascending.
+    if (PartitionOf(storage_id) == partition && !records.FindUnchosen(storage_id) &&
+        MayHaveReplica(logs, storage_id)) {
+      newest = storage_id;
     }
   }
   return newest;
 }
 
 // The data of `partition` on this node: its replica, or else a former one.
-PartitionId NumberOf(PartitionId partition, const LocalRecords& records,
-                     const log::LogStore& logs) {
-  const PartitionId in_use = records.StoredAs(partition);
+StorageId StorageIdOf(PartitionId partition, const LocalRecords& records,
+                      const log::LogStore& logs) {
+  const StorageId in_use = records.StoredAs(partition);
   return MayHaveReplica(logs, in_use) ? in_use
                                       : FindFormer(partition, records, logs).value_or(in_use);
 }
@@ -203,29 +203,29 @@ PartitionId NumberOf(PartitionId partition, const LocalRecords& records,
 // Earlier replicas of the partition go with it: the group with which they would be compared has another history.
 void PutUnchosen(const RecoveryPlan::SetAside& aside, const LocalRecords& records,
                  const log::LogStore& logs, kv::WriteBatch& batch) {
-  LocalRecords::PutUnchosen(NumberOf(aside.partition, records, logs), aside.repository, batch);
-  for (const PartitionId number : records.SetAside()) {
-    if (LocalRecords::PartitionOf(number) == aside.partition && !records.FindUnchosen(number)) {
-      LocalRecords::PutUnchosen(number, aside.repository, batch);
+  LocalRecords::PutUnchosen(StorageIdOf(aside.partition, records, logs), aside.repository, batch);
+  for (const StorageId storage_id : records.SetAside()) {
+    if (PartitionOf(storage_id) == aside.partition && !records.FindUnchosen(storage_id)) {
+      LocalRecords::PutUnchosen(storage_id, aside.repository, batch);
     }
   }
-  LocalRecords::PutNumber(aside.partition, records.NumberOfNextCopy(aside.partition), batch);
+  LocalRecords::PutStorageId(aside.partition, records.StorageIdOfNextCopy(aside.partition), batch);
 }
 
-bool HasTransaction(PartitionId number, HistoryMark mark, const kv::Store& store,
+bool HasTransaction(StorageId storage_id, HistoryMark mark, const kv::Store& store,
                     const log::LogStore& logs) {
-  const Result<CheckedLog> log = CheckLog(LocalRecords::PartitionOf(number), number, store, logs);
+  const Result<CheckedLog> log = CheckLog(PartitionOf(storage_id), storage_id, store, logs);
   const Result<ReplicaHistory> history =
-      log ? ReadHistory(number, *log, kMarksMax, store) : log.error();
+      log ? ReadHistory(storage_id, *log, kMarksMax, store) : log.error();
   return history && Contains(*history, {.marks = {mark}}, mark.lsn) == Containment::kYes;
 }
 
 // A running node may have finished a copy of another history since its summary, and have set the chosen replica aside. The
 // next start removes that copy, whose source has the same data.
-PartitionId NumberOfChosen(const RecoveryPlan::Group& group, const LocalRecords& records,
-                           const kv::Store& store, const log::LogStore& logs) {
-  const PartitionId newest = NumberOf(group.partition, records, logs);
-  const std::optional<PartitionId> former = FindFormer(group.partition, records, logs);
+StorageId StorageIdOfChosen(const RecoveryPlan::Group& group, const LocalRecords& records,
+                            const kv::Store& store, const log::LogStore& logs) {
+  const StorageId newest = StorageIdOf(group.partition, records, logs);
+  const std::optional<StorageId> former = FindFormer(group.partition, records, logs);
   return former && *former != newest && !HasTransaction(newest, group.newest, store, logs) &&
                  HasTransaction(*former, group.newest, store, logs)
              ? *former
@@ -235,11 +235,11 @@ PartitionId NumberOfChosen(const RecoveryPlan::Group& group, const LocalRecords&
 Status PutOnlyMember(const RecoveryPlan::Group& group, const LocalRecords& records,
                      const kv::Store& store, const log::LogStore& logs, kv::WriteBatch& batch) {
   const PartitionId partition = group.partition;
-  const PartitionId number = NumberOfChosen(group, records, store, logs);
-  if (number != records.StoredAs(partition)) {
-    LocalRecords::PutBack(partition, number, batch);
+  const StorageId storage_id = StorageIdOfChosen(group, records, store, logs);
+  if (storage_id != records.StoredAs(partition)) {
+    LocalRecords::PutBack(partition, storage_id, batch);
   }
-  CheckedLog log = QUORATE_TRY(CheckLog(partition, number, store, logs));
+  CheckedLog log = QUORATE_TRY(CheckLog(partition, storage_id, store, logs));
   // The id of a replica says on which node it lives, and this node may have been another one.
   const NodeId self = records.identity()->node;
   if (ReplicaId& replica = log.stored.identity.replica; NodeOf(replica) != self) {
@@ -247,12 +247,11 @@ Status PutOnlyMember(const RecoveryPlan::Group& group, const LocalRecords& recor
   }
   consensus::ConfState alone;
   alone.voters = {log.stored.identity.replica};
-  QUORATE_CHECK(NodeOf(alone.voters.front()) == self &&
-                LocalRecords::PartitionOf(number) == partition);
-  log::ForceMembers(number, log.stored, log.applied, alone.Encode(), batch);
+  QUORATE_CHECK(NodeOf(alone.voters.front()) == self && PartitionOf(storage_id) == partition);
+  log::ForceMembers(storage_id, log.stored, log.applied, alone.Encode(), batch);
   // Deleting is safe: this replica can never apply them, and the plan has announced where its log ends.
   if (log.mixed) {
-    log::ForceEnd(number, log.stored.last, batch);
+    log::ForceEnd(storage_id, log.stored.last, batch);
   }
   return Ok();
 }
@@ -273,11 +272,11 @@ Status PutGroup(const RecoveryPlan::Group& group, const LocalRecords& records,
     return PutOnlyMember(group, records, store, logs, batch);
   }
   // The old data may be needed if the chosen replica turns out to be damaged.
-  if (const PartitionId number = NumberOf(group.partition, records, logs);
-      group.partition != kMetaPartition && MayHaveReplica(logs, number)) {
-    LocalRecords::PutSetAside(number, batch);
+  if (const StorageId storage_id = StorageIdOf(group.partition, records, logs);
+      group.partition != kMetaPartition && MayHaveReplica(logs, storage_id)) {
+    LocalRecords::PutSetAside(storage_id, batch);
   }
-  LocalRecords::PutNumber(group.partition, records.NumberOfNextCopy(group.partition), batch);
+  LocalRecords::PutStorageId(group.partition, records.StorageIdOfNextCopy(group.partition), batch);
   return Ok();
 }
 
@@ -303,9 +302,9 @@ Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
                       .detailed = true,
                       .compared = true};
   std::set<PartitionId> partitions;
-  for (const PartitionId number : QUORATE_TRY(logs.Partitions())) {
-    const PartitionId partition = LocalRecords::PartitionOf(number);
-    if (NumberOf(partition, records, logs) == number) {  // Not a copy that was cut off.
+  for (const StorageId storage_id : QUORATE_TRY(logs.StorageIds())) {
+    const PartitionId partition = PartitionOf(storage_id);
+    if (StorageIdOf(partition, records, logs) == storage_id) {  // Not a copy that was cut off.
       partitions.insert(partition);
     }
   }
@@ -314,19 +313,20 @@ Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs) {
         partition == kMetaPartition
             ? kMarksMax
             : std::clamp(kMarksOfAll / partitions.size(), kMarksMin, kMarksMax);
-    summary.replicas.push_back(SummarizeReplica(partition, NumberOf(partition, records, logs),
+    summary.replicas.push_back(SummarizeReplica(partition, StorageIdOf(partition, records, logs),
                                                 marks, records, store, logs));
   }
   if (!partitions.contains(kMetaPartition) || !summary.replicas.front().damage.empty()) {
     return summary;
   }
-  const auto identities = ReadMeta(NumberOf(kMetaPartition, records, logs), store, logs, summary);
+  const auto identities =
+      ReadMeta(StorageIdOf(kMetaPartition, records, logs), store, logs, summary);
   if (!identities) {
     summary.replicas.front().damage = identities.error().message();
     return summary;
   }
   const auto is_in_use = [&](PartitionId partition) {
-    return NumberOf(partition, records, logs) == records.StoredAs(partition);
+    return StorageIdOf(partition, records, logs) == records.StoredAs(partition);
   };
   for (ReplicaSummary& replica : summary.replicas) {
     // A catalog that was copied after a rejoin says nothing of the replicas from before.
@@ -351,14 +351,14 @@ Status NoteDamagedReplicas(kv::Store& store, const log::LogStore& logs, env::Fil
   const DamageVerdicts suspects = loaded ? *loaded : DamageVerdicts();
   summary.knows_damage = true;
   for (ReplicaSummary& replica : summary.replicas) {
-    const PartitionId number = NumberOf(replica.partition, records, logs);
+    const StorageId storage_id = StorageIdOf(replica.partition, records, logs);
     const auto differs = [&]() -> Result<bool> {
-      const Result<txn::Snapshot> state = txn::Snapshot::Take(number, store);
+      const Result<txn::Snapshot> state = txn::Snapshot::Take(storage_id, store);
       if (!state) {
         return false;
       }
       const Result<bool> compared =
-          InventoryRecord::Compare(*state, files, DataDirectory::PartitionIn(data, number));
+          InventoryRecord::Compare(*state, files, DataDirectory::PartitionIn(data, storage_id));
       return env::IsShortage(compared) ? compared : Result<bool>(!compared.has_value());
     };
     // On a node that runs, a repack may end during the first comparison.
@@ -366,7 +366,8 @@ Status NoteDamagedReplicas(kv::Store& store, const log::LogStore& logs, env::Fil
       replica.fenced = QUORATE_TRY(differs());
     }
     // A lost LFS file is no reason to lose pushes: the other replicas hand theirs over before they are deleted.
-    if (const auto suspect = suspects.find(number); suspect != suspects.end() && !replica.fenced) {
+    if (const auto suspect = suspects.find(storage_id);
+        suspect != suspects.end() && !replica.fenced) {
       replica.fenced = replica.serves_damaged = suspect->second.needs_copy();
       replica.suspected = !replica.fenced;
     }

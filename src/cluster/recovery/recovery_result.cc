@@ -36,18 +36,18 @@ Status SetStraysAside(const txn::Snapshot& meta, const DataDirectory& data,
   for (const auto& [name, record] : QUORATE_TRY(ReadCatalog(meta))) {
     named.insert(record.partition);
   }
-  std::vector<PartitionId> numbers = QUORATE_TRY(logs.Partitions());
-  const std::vector<PartitionId> folders = QUORATE_TRY(data.PartitionDirectories());
-  numbers.insert(numbers.end(), folders.begin(), folders.end());
-  const std::vector<PartitionId> aside = records.SetAside();
-  // Other numbers are unfinished copies.
-  std::erase_if(numbers, [&](PartitionId number) {
-    const PartitionId partition = LocalRecords::PartitionOf(number);
-    return named.contains(partition) ||
-           (records.StoredAs(partition) != number && !std::ranges::binary_search(aside, number));
+  std::vector<StorageId> storage_ids = QUORATE_TRY(logs.StorageIds());
+  const std::vector<StorageId> folders = QUORATE_TRY(data.PartitionDirectories());
+  storage_ids.insert(storage_ids.end(), folders.begin(), folders.end());
+  const std::vector<StorageId> aside = records.SetAside();
+  // Other storage ids are unfinished copies.
+  std::erase_if(storage_ids, [&](StorageId storage_id) {
+    const PartitionId partition = PartitionOf(storage_id);
+    return named.contains(partition) || (records.StoredAs(partition) != storage_id &&
+                                         !std::ranges::binary_search(aside, storage_id));
   });
-  for (const PartitionId number : numbers) {
-    QUORATE_TRY(records.FindUnchosen(number) ? Ok() : records.SaveUnchosen(number));
+  for (const StorageId storage_id : storage_ids) {
+    QUORATE_TRY(records.FindUnchosen(storage_id) ? Ok() : records.SaveUnchosen(storage_id));
   }
   return Ok();
 }
@@ -81,8 +81,8 @@ Status PrepareRecoveredNode(txn::TransactionManager& meta, DataDirectory& data,
     QUORATE_TRY(SetStraysAside(QUORATE_TRY(meta.LocalSnapshot()), data, logs, records));
     QUORATE_TRY(records.ForgetFirstStart());
   }
-  for (const auto& [number, name] : records.Unchosen()) {
-    data.MoveUnchosen(number);
+  for (const auto& [storage_id, name] : records.Unchosen()) {
+    data.MoveUnchosen(storage_id);
   }
   return Ok();
 }
@@ -154,13 +154,13 @@ RecoveryReport ReportRecovery(const LocalRecords& records, const DataDirectory& 
     return NameOfPartition(partition, catalog.FindName(partition).value_or(""));
   };
   RecoveryReport report;
-  for (const PartitionId number : records.SetAside()) {
-    const PartitionId partition = LocalRecords::PartitionOf(number);
-    if (records.StoredAs(partition) == number) {
+  for (const StorageId storage_id : records.SetAside()) {
+    const PartitionId partition = PartitionOf(storage_id);
+    if (records.StoredAs(partition) == storage_id) {
       continue;  // It has moved away, and hands its LFS files over.
     }
-    const std::optional<std::string> unchosen = records.FindUnchosen(number);
-    const std::string folder = unchosen ? data.unchosen(number) : data.partition(number);
+    const std::optional<std::string> unchosen = records.FindUnchosen(storage_id);
+    const std::string folder = unchosen ? data.unchosen(storage_id) : data.partition(storage_id);
     report.set_aside.push_back(
         {.partition = partition,
          .repository = unchosen ? NameOfPartition(partition, *unchosen) : present_name(partition),

@@ -103,12 +103,12 @@ Status OfferLfsFilesToGit(const std::string& root, env::FileSystem& files) {
   return first;
 }
 
-Status MakeBareRepository(PartitionId number, const std::string& root, const NodeStores& stores,
+Status MakeBareRepository(StorageId storage_id, const std::string& root, const NodeStores& stores,
                           const NodeEnv& env) {
   if (const Result<std::uint64_t> size = env.files.FileSize(root + "/HEAD"); size && *size > 0) {
     return Ok();
   }
-  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(number, *stores.store));
+  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(storage_id, *stores.store));
   const auto info = QUORATE_TRY(txn::FindLoggedRepository(state, *stores.logs, kFirstRepository));
   if (!info) {
     return Ok();

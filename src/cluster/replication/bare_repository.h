@@ -13,9 +13,9 @@
 namespace quorate::cluster {
 
 // Adds the objects that only the log has, and the references that the replica has applied, to the folder `root` of the data
-// under `number`. The pushes that it has not applied are below refs/unapplied/LSN/. HEAD comes last, so a call after a crash repeats everything, and one after the end does nothing. So does
+// under `storage_id`. The pushes that it has not applied are below refs/unapplied/LSN/. HEAD comes last, so a call after a crash repeats everything, and one after the end does nothing. So does
 // a call for data without a repository. Blocks.
-Status MakeBareRepository(PartitionId number, const std::string& root, const NodeStores& stores,
+Status MakeBareRepository(StorageId storage_id, const std::string& root, const NodeStores& stores,
                           const NodeEnv& env);
 
 // Gives each LFS file of the folder `root` a second name, under which git-lfs finds it. May be repeated. Blocks.

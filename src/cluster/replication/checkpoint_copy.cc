@@ -23,11 +23,11 @@ constexpr int kCheckpointsMax = 5;
 // In pieces and unsynced. The caller's next synced write covers them, because the store keeps a prefix
 // of what was written.
 Status CopyRecords(CheckpointClient& source, const CopyRequest& request, kv::Store& store) {
-  const PartitionId number = request.number;
+  const StorageId storage_id = request.storage_id;
   std::string prefix;
-  AppendBigEndian64(prefix, number.value);
+  AppendBigEndian64(prefix, storage_id.value);
   kv::WriteBatch empty;
-  txn::EraseState(number, empty);  // Of a copy that was cut off.
+  txn::EraseState(storage_id, empty);  // Of a copy that was cut off.
   QUORATE_TRY(store.Write(std::move(empty), {}));
   for (bool last = false; !last;) {
     auto page = QUORATE_TRY(source.ReadRecords());
@@ -40,7 +40,7 @@ Status CopyRecords(CheckpointClient& source, const CopyRequest& request, kv::Sto
     QUORATE_TRY(store.Write(std::move(batch), {}));
   }
   kv::WriteBatch durable;
-  txn::RecordObjectsDurable(number, source.opened().lsn, durable);
+  txn::RecordObjectsDurable(storage_id, source.opened().lsn, durable);
   return store.Write(std::move(durable), {});
 }
 
@@ -51,7 +51,7 @@ Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& sour
   QUORATE_TRY(objects.Run(source));
   QUORATE_FAULT("cluster.copy_after_files");
   QUORATE_TRY(CopyRecords(source, request, store));
-  const txn::Snapshot copied = QUORATE_TRY(txn::Snapshot::Take(request.number, store));
+  const txn::Snapshot copied = QUORATE_TRY(txn::Snapshot::Take(request.storage_id, store));
   // The total decides when a copy that did not fit is tried again, so it must include the packs.
   CopyRequest rest = request;
   if (request.on_progress) {
@@ -67,7 +67,7 @@ Result<std::uint64_t> CopyAll(const CopyRequest& request, CheckpointClient& sour
 Status CheckCopy(const CopyRequest& request, bool extends_old, const NodeEnv& env, kv::Store& store,
                  const std::string& root) {
   objects::ConnectivityRequest check =
-      QUORATE_TRY(ConnectivityOf(txn::Snapshot::Take(request.number, store)));
+      QUORATE_TRY(ConnectivityOf(txn::Snapshot::Take(request.storage_id, store)));
   check.cancelled = request.cancelled;
   // A replica that walked the whole history each time might never catch up with a busy repository.
   if (extends_old && request.old->objects().is_verified()) {
@@ -76,7 +76,7 @@ Status CheckCopy(const CopyRequest& request, bool extends_old, const NodeEnv& en
       return found && *found;
     };
   }
-  InventoryRecord record(store, request.number);
+  InventoryRecord record(store, request.storage_id);
   objects::StoreOwner owner;
   owner.save = [&](const objects::Inventory& inventory, bool sync) {
     return record.Save(inventory, check.as_of, sync);
@@ -101,7 +101,7 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env,
   for (std::string& folder : relatives) {
     folder += "/objects";
   }
-  objects::StoreCopy objects({.to = data.partition(request.number) + "/objects",
+  objects::StoreCopy objects({.to = data.partition(request.storage_id) + "/objects",
                               .format = request.format,
                               .old = has_old ? &request.old->objects() : nullptr,
                               .relatives = std::move(relatives),
@@ -109,7 +109,7 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env,
                               .on_progress = request.on_progress,
                               .checks = !QUORATE_INJECTED(injected_bugs, install_unchecked)},
                              env.files, env.random);
-  objects::LfsStore lfs(data.partition(request.number), env.files, env.random, 0);
+  objects::LfsStore lfs(data.partition(request.storage_id), env.files, env.random, 0);
   for (int checkpoint = 1;; ++checkpoint) {
     CheckpointClient source(links, *stores.windows, env.clock, env.random, request.from,
                             request.cancelled, request.on_piece);
@@ -121,7 +121,7 @@ Result<CopiedState> CopyState(const CopyRequest& request, const NodeEnv& env,
         {.env = env, .data = data, .links = links, .windows = *stores.windows, .to = lfs}, store);
     if (copied) {
       source.Close();
-      const std::string root = data.partition(request.number);
+      const std::string root = data.partition(request.storage_id);
       const Status checked = request.partition == kMetaPartition
                                  ? Ok()
                                  : CheckCopy(request, objects.extends_old(), env, store, root);

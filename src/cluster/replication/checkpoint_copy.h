@@ -1,7 +1,7 @@
 // Copies the state of a partition from another node, for a replica that lacks entries of the log, or
 // that does not exist yet.
 //
-// The copy is made under a number of its own (LocalRecords), beside the replica that it replaces. Until
+// The copy is made under a StorageId of its own, beside the replica that it replaces. Until
 // LocalRecords::Switch() it is not used, and the next start removes it. It has second names for the
 // packs of that replica, so only new objects are sent (objects/store_copy.h). A copy continues after a
 // lost connection, and after a restart of the other node.
@@ -24,8 +24,8 @@ namespace quorate::cluster {
 
 struct CopyRequest {
   PartitionId partition;
-  PartitionId number;  // Where the copy is made.
-  NodeId from;         // Its replica is open and has every entry that was dropped.
+  StorageId storage_id;  // Where the copy is made.
+  NodeId from;           // Its replica is open and has every entry that was dropped.
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   std::shared_ptr<Partition> old{};  // The replica that it replaces, if that is open and sound.
   // The folders of related repositories on this node, the closest first, and of former replicas. The copy shares their

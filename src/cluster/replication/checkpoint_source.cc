@@ -111,7 +111,7 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
         partition->stopping()));
     answer.files = Described(objects->files());
   }
-  auto records = std::make_unique<StateFile>(state.snapshot.view(), state.snapshot.partition());
+  auto records = std::make_unique<StateFile>(state.snapshot.view(), state.snapshot.storage_id());
   answer.checkpoint = env_.random.Next() | 1;
   const MutexLock lock(mutex_);
   checkpoints_.emplace(answer.checkpoint, std::make_shared<Checkpoint>(

@@ -44,8 +44,9 @@ class CheckpointSourceTest : public ::testing::Test {
     const ReplicaId self{1};
     EXPECT_TRUE(Partition::Bootstrap(kPartition, self, {self}, *stores_->logs, env_.random));
     auto [done, opened] = World::Promise<Result<std::shared_ptr<Partition>>>();
-    Partition::Open({.id = kPartition, .root = folder_.path() + "/a"}, env_, stores_,
-                    std::move(done));
+    Partition::Open(
+        {.id = kPartition, .storage_id = FirstStorageId(kPartition), .root = folder_.path() + "/a"},
+        env_, stores_, std::move(done));
     partition_ = opened.get().value();
   }
 

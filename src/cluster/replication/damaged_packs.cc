@@ -54,9 +54,9 @@ Status ReplaceByLink(env::FileSystem& files, const std::string& damaged,
 
 }  // namespace
 
-std::optional<std::string> DamagedPacks::FindFile(PartitionId number,
+std::optional<std::string> DamagedPacks::FindFile(StorageId storage_id,
                                                   const std::string& name) const {
-  const std::string objects = deps_.data.partition(number) + "/objects/";
+  const std::string objects = deps_.data.partition(storage_id) + "/objects/";
   const Result<std::vector<std::string>> files = deps_.env.files.List(objects + "pack");
   for (const std::string& file : files ? *files : std::vector<std::string>()) {
     if (const std::string own = "pack/" + file; objects::NameOfCopy(own) == name) {
@@ -68,17 +68,17 @@ std::optional<std::string> DamagedPacks::FindFile(PartitionId number,
 
 std::vector<DamagedPacks::Link> DamagedPacks::Add(const Link& damaged) {
   const std::string own = "pack" + damaged.path.substr(damaged.path.rfind('/'));
-  const Key key(deps_.catalog.FindFirstOrigin(LocalRecords::PartitionOf(damaged.number)),
+  const Key key(deps_.catalog.FindFirstOrigin(PartitionOf(damaged.storage_id)),
                 objects::NameOfCopy(own).value_or(own));
   std::vector<Link> found;
   const MutexLock lock(mutex_);
   File& file = files_[key];
-  if (file.links.contains(damaged.number)) {
+  if (file.links.contains(damaged.storage_id)) {
     return found;
   }
-  if (deps_.find_format(damaged.number)) {
-    file.links.emplace(damaged.number, damaged.path);
-    file.reported.insert(damaged.number);
+  if (deps_.find_format(damaged.storage_id)) {
+    file.links.emplace(damaged.storage_id, damaged.path);
+    file.reported.insert(damaged.storage_id);
     found.push_back(damaged);
   }
   Trace(damaged, key.second, file, found);
@@ -91,12 +91,13 @@ void DamagedPacks::Trace(const Link& damaged, const std::string& name, File& fil
   if (!env::HasOtherNames(damaged.path)) {
     return;
   }
-  for (const PartitionId number : deps_.list_relatives(damaged.number)) {
-    const auto path = file.reported.contains(number) ? std::nullopt : FindFile(number, name);
-    if (path && IsSameFile(*path, damaged.path) && deps_.find_format(number)) {
-      file.links.emplace(number, *path);
-      file.reported.insert(number);
-      found.push_back({.number = number, .path = *path});
+  for (const StorageId storage_id : deps_.list_relatives(damaged.storage_id)) {
+    const auto path =
+        file.reported.contains(storage_id) ? std::nullopt : FindFile(storage_id, name);
+    if (path && IsSameFile(*path, damaged.path) && deps_.find_format(storage_id)) {
+      file.links.emplace(storage_id, *path);
+      file.reported.insert(storage_id);
+      found.push_back({.storage_id = storage_id, .path = *path});
     }
   }
 }
@@ -110,29 +111,29 @@ std::vector<DamagedPacks::Link> DamagedPacks::FindNewLinks() {
   for (auto& [key, file] : files_) {
     std::erase_if(file.links, is_gone);
     if (!file.links.empty()) {
-      const auto& [number, path] = *file.links.rbegin();
-      Trace({.number = number, .path = path}, key.second, file, found);
+      const auto& [storage_id, path] = *file.links.rbegin();
+      Trace({.storage_id = storage_id, .path = path}, key.second, file, found);
     }
   }
   std::erase_if(files_, [](const auto& one) { return one.second.links.empty(); });
   return found;
 }
 
-void DamagedPacks::Forget(PartitionId number) {
+void DamagedPacks::Forget(StorageId storage_id) {
   const MutexLock lock(mutex_);
   for (auto& [key, file] : files_) {
-    file.links.erase(number);
+    file.links.erase(storage_id);
   }
 }
 
-bool DamagedPacks::HasOtherThan(PartitionId number) const {
+bool DamagedPacks::HasOtherThan(StorageId storage_id) const {
   const MutexLock lock(mutex_);
-  return std::ranges::any_of(files_, [number](const auto& one) {
-    return one.second.links.size() > one.second.links.count(number);
+  return std::ranges::any_of(files_, [storage_id](const auto& one) {
+    return one.second.links.size() > one.second.links.count(storage_id);
   });
 }
 
-std::vector<PartitionId> DamagedPacks::Relink(const std::stop_token& cancelled) {
+std::vector<StorageId> DamagedPacks::Relink(const std::stop_token& cancelled) {
   MutexLock lock(mutex_);
   if (files_.empty() || deps_.env.clock.Monotonic() < relink_due_) {
     return {};
@@ -140,7 +141,7 @@ std::vector<PartitionId> DamagedPacks::Relink(const std::stop_token& cancelled) 
   const std::map<Key, File> files = files_;
   lock.Unlock();
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
-  std::set<PartitionId> relinked;
+  std::set<StorageId> relinked;
   for (const auto& [key, file] : files) {
     RelinkFile(key, file.links, cancelled, relinked);
   }
@@ -149,7 +150,8 @@ std::vector<PartitionId> DamagedPacks::Relink(const std::stop_token& cancelled) 
   }
   lock.Lock();
   for (const auto& [key, file] : files_) {
-    std::erase_if(relinked, [&links = file.links](auto number) { return links.contains(number); });
+    std::erase_if(relinked,
+                  [&links = file.links](auto storage_id) { return links.contains(storage_id); });
   }
   return {relinked.begin(), relinked.end()};
 }
@@ -158,15 +160,15 @@ std::vector<PartitionId> DamagedPacks::Relink(const std::stop_token& cancelled) 
 std::vector<DamagedPacks::Link> DamagedPacks::ListCandidates(const std::string& name,
                                                              const Paths& links) const {
   std::vector<Link> candidates;
-  const PartitionId first = links.begin()->first;
-  std::vector<PartitionId> numbers = deps_.list_relatives(first);
-  // The replica may have been replaced by a copy under another number.
-  numbers.push_back(deps_.records.StoredAs(LocalRecords::PartitionOf(first)));
-  for (const PartitionId number : numbers) {
-    const auto path = links.contains(number) ? std::nullopt : FindFile(number, name);
+  const StorageId first = links.begin()->first;
+  std::vector<StorageId> storage_ids = deps_.list_relatives(first);
+  // The replica may have been replaced by a copy under another storage id.
+  storage_ids.push_back(deps_.records.StoredAs(PartitionOf(first)));
+  for (const StorageId storage_id : storage_ids) {
+    const auto path = links.contains(storage_id) ? std::nullopt : FindFile(storage_id, name);
     const auto is_same = [&path](const Link& other) { return IsSameFile(*path, other.path); };
     if (path && std::ranges::none_of(candidates, is_same)) {
-      candidates.push_back({.number = number, .path = *path});
+      candidates.push_back({.storage_id = storage_id, .path = *path});
     }
     if (candidates.size() == kRelinkCandidatesMax) {
       break;
@@ -177,14 +179,14 @@ std::vector<DamagedPacks::Link> DamagedPacks::ListCandidates(const std::string& 
 
 // The relative keeps running, so its file is verified under a name of its own. Its next opening removes what is left.
 void DamagedPacks::RelinkFile(const Key& key, const Paths& links, const std::stop_token& cancelled,
-                              std::set<PartitionId>& relinked) {
+                              std::set<StorageId>& relinked) {
   const std::string& name = key.second;
   for (const Link& candidate : links.empty() ? std::vector<Link>() : ListCandidates(name, links)) {
-    const std::optional<git::ObjectFormat> format = deps_.find_format(candidate.number);
+    const std::optional<git::ObjectFormat> format = deps_.find_format(candidate.storage_id);
     if (!format) {
       continue;
     }
-    const std::string scratch = deps_.data.partition(candidate.number) + "/incoming/relink/";
+    const std::string scratch = deps_.data.partition(candidate.storage_id) + "/incoming/relink/";
     objects::FamilyFiles family(
         {.relatives = {}, .to = scratch, .format = *format, .cancelled = env::OnStop(cancelled)},
         deps_.env.files);
@@ -201,18 +203,18 @@ void DamagedPacks::RelinkFile(const Key& key, const Paths& links, const std::sto
 }
 
 void DamagedPacks::RelinkAll(const Key& key, const Paths& links, const std::string& intact,
-                             const std::stop_token& cancelled, std::set<PartitionId>& relinked) {
+                             const std::stop_token& cancelled, std::set<StorageId>& relinked) {
   // Their copies are under way, and closing one would lift its fence.
   const std::vector<PartitionId> fenced = deps_.repositories.ListDamaged();
   std::uint64_t count = 0;
-  for (const auto& [number, path] : links) {
-    if (cancelled.stop_requested() || !deps_.find_format(number) ||
-        std::ranges::count(fenced, LocalRecords::PartitionOf(number)) > 0) {
+  for (const auto& [storage_id, path] : links) {
+    if (cancelled.stop_requested() || !deps_.find_format(storage_id) ||
+        std::ranges::count(fenced, PartitionOf(storage_id)) > 0) {
       continue;
     }
     // After a failure, a check and a copy repair the replica.
-    if (RelinkOne(key, {.number = number, .path = path}, intact)) {
-      relinked.insert(number);
+    if (RelinkOne(key, {.storage_id = storage_id, .path = path}, intact)) {
+      relinked.insert(storage_id);
       ++count;
     }
   }
@@ -229,11 +231,11 @@ Status DamagedPacks::RelinkOne(const Key& key, const Link& link, const std::stri
     Status replaced = ReplaceByLink(deps_.env.files, link.path, intact);
     ++generation_;
     if (const auto file = files_.find(key); replaced && file != files_.end()) {
-      file->second.links.erase(link.number);
+      file->second.links.erase(link.storage_id);
     }
     return replaced;
   };
-  const PartitionId partition = LocalRecords::PartitionOf(link.number);
+  const PartitionId partition = PartitionOf(link.storage_id);
   const bool was_open = deps_.repositories.IsServing(partition);
   Status replaced = env::Await<Status>(
       [&](auto done) { deps_.repositories.Replace(partition, replace, std::move(done)); });

@@ -3,7 +3,7 @@
 // A pack is named after its bytes. As soon as one relative has an intact file of that name, for example from a copy, one
 // pass gives it to all others. It verifies the file once, and opens no sleeping replica (docs/decisions/0086).
 //
-// Replicas are named by the numbers of their data (LocalRecords). Nothing is stored: a start reads the files again.
+// Nothing is stored: a start reads the files again.
 // Relink() is for one thread at a time. The rest is safe from any thread. Calls block on the disk.
 #pragma once
 
@@ -39,12 +39,12 @@ class DamagedPacks {
     const LocalRecords& records;
     const Catalog& catalog;
     Repositories& repositories;
-    std::function<std::vector<PartitionId>(PartitionId number)> list_relatives;
-    // Nothing: the data under this number is not a replica in use.
-    std::function<std::optional<git::ObjectFormat>(PartitionId number)> find_format;
+    std::function<std::vector<StorageId>(StorageId storage_id)> list_relatives;
+    // Returns `nullopt` if the data is not a replica in use.
+    std::function<std::optional<git::ObjectFormat>(StorageId storage_id)> find_format;
   };
   struct Link {
-    PartitionId number;
+    StorageId storage_id;
     std::string path;
   };
 
@@ -55,32 +55,32 @@ class DamagedPacks {
   // Returns the links that forks and copies have made since.
   std::vector<Link> FindNewLinks();
   // A check has found the replica whole.
-  void Forget(PartitionId number);
+  void Forget(StorageId storage_id);
   // Whether another replica than this one links a damaged file.
-  bool HasOtherThan(PartitionId number) const;
+  bool HasOtherThan(StorageId storage_id) const;
 
   // Replaces the links for which a relative has an intact file. Returns the replicas that have no damaged link left.
-  std::vector<PartitionId> Relink(const std::stop_token& cancelled);
+  std::vector<StorageId> Relink(const std::stop_token& cancelled);
   // Changes before and after each replacement.
   std::uint64_t generation() const { return generation_; }
 
  private:
   // The first origin of the family, and objects::NameOfCopy() of the file.
   using Key = std::pair<PartitionId, std::string>;
-  using Paths = std::map<PartitionId, std::string>;
+  using Paths = std::map<StorageId, std::string>;
   struct File {
     Paths links{};
-    std::set<PartitionId> reported{};  // Also those that a check has found whole since.
+    std::set<StorageId> reported{};  // Also those that a check has found whole since.
   };
 
-  std::optional<std::string> FindFile(PartitionId number, const std::string& name) const;
+  std::optional<std::string> FindFile(StorageId storage_id, const std::string& name) const;
   void Trace(const Link& damaged, const std::string& name, File& file, std::vector<Link>& found)
       QUORATE_REQUIRES(mutex_);
   std::vector<Link> ListCandidates(const std::string& name, const Paths& links) const;
   void RelinkFile(const Key& key, const Paths& links, const std::stop_token& cancelled,
-                  std::set<PartitionId>& relinked);
+                  std::set<StorageId>& relinked);
   void RelinkAll(const Key& key, const Paths& links, const std::string& intact,
-                 const std::stop_token& cancelled, std::set<PartitionId>& relinked);
+                 const std::stop_token& cancelled, std::set<StorageId>& relinked);
   Status RelinkOne(const Key& key, const Link& link, const std::string& intact);
 
   const Deps deps_;

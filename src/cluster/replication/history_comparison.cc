@@ -18,8 +18,8 @@ namespace {
 constexpr std::chrono::seconds kCompareTimeout(5);
 
 // Nothing: this replica cannot tell now.
-std::optional<bool> HasSameHistory(const log::LogStore& logs, PartitionId number, Partition& leader,
-                                   const proto::CompareRequest::Replica& other) {
+std::optional<bool> HasSameHistory(const log::LogStore& logs, StorageId storage_id,
+                                   Partition& leader, const proto::CompareRequest::Replica& other) {
   const Partition::Group group = leader.DescribeGroup();
   // The no-op of a leader is never committed if it needs a replica with another history.
   if (!group.elected || group.term < Term{other.term()}) {
@@ -34,7 +34,7 @@ std::optional<bool> HasSameHistory(const log::LogStore& logs, PartitionId number
     return false;
   }
   // Such a replica refuses every append, so it never meets a link.
-  if (const Result<Term> term = logs.TermAt(number, Lsn{other.applied()});
+  if (const Result<Term> term = logs.TermAt(storage_id, Lsn{other.applied()});
       term && *term != Term{other.applied_term()}) {
     return false;
   }
@@ -88,7 +88,8 @@ void HistoryComparison::Poll() {
     }
   }
   seen_ = std::move(seen);
-  std::erase_if(fenced_, [this](PartitionId number) { return !MayHaveReplica(logs_, number); });
+  std::erase_if(fenced_,
+                [this](StorageId storage_id) { return !MayHaveReplica(logs_, storage_id); });
   for (const auto& [leader, replicas] : due) {
     Compare(leader, replicas);
   }
@@ -97,9 +98,9 @@ void HistoryComparison::Poll() {
 void HistoryComparison::Compare(NodeId leader,
                                 const std::vector<std::shared_ptr<Partition>>& replicas) {
   proto::CompareRequest request;
-  std::map<PartitionId, PartitionId> numbers;  // A copy may replace a replica during the call.
+  std::map<PartitionId, StorageId> storage_ids;  // A copy may replace a replica during the call.
   for (const std::shared_ptr<Partition>& partition : replicas) {
-    numbers.emplace(partition->id(), records_.StoredAs(partition->id()));
+    storage_ids.emplace(partition->id(), records_.StoredAs(partition->id()));
     const Result<txn::Snapshot> snapshot = partition->transactions().LocalSnapshot();
     const Result<std::uint64_t> hash = snapshot ? snapshot->HistoryHash() : snapshot.error();
     const Term term = partition->DescribeGroup().term;  // None if it was closed meanwhile.
@@ -123,7 +124,7 @@ void HistoryComparison::Compare(NodeId leader,
   }
   for (const std::shared_ptr<Partition>& partition : replicas) {
     if (std::ranges::count(response->different(), partition->id().value) > 0) {
-      fenced_.insert(numbers.at(partition->id()));
+      fenced_.insert(storage_ids.at(partition->id()));
       partition->transactions().GiveUp("its history differs from that of the leader", [] {});
     }
   }

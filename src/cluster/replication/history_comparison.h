@@ -50,7 +50,7 @@ class HistoryComparison {
   const PartitionRegistry& registry_;
   peer::Links& links_;
   std::map<PartitionId, Seen> seen_;  // The followers at the last Poll().
-  std::set<PartitionId> fenced_;      // The numbers of their data, which a copy does not have.
+  std::set<StorageId> fenced_;        // A copy of such a replica has another id.
 };
 
 }  // namespace quorate::cluster

@@ -32,20 +32,20 @@ void InventoryAudit::Continue() {
     next_pass_ = now + std::min(deps_.scrub_interval, kAuditIntervalMax);
   }
   for (int count = 0; count < kAuditedAtOnce && !left_.empty(); ++count, left_.pop_back()) {
-    const PartitionId number = left_.back();
-    const Result<txn::Snapshot> state = txn::Snapshot::Take(number, deps_.store);
+    const StorageId storage_id = left_.back();
+    const Result<txn::Snapshot> state = txn::Snapshot::Take(storage_id, deps_.store);
     const Result<bool> verified =
-        state ? InventoryRecord::Compare(*state, deps_.env.files, deps_.data.partition(number))
+        state ? InventoryRecord::Compare(*state, deps_.env.files, deps_.data.partition(storage_id))
               : state.error();
     if (!verified || !*verified) {
-      Enqueue(number);
+      Enqueue(storage_id);
     }
   }
 }
 
-void InventoryAudit::Enqueue(PartitionId number) {
+void InventoryAudit::Enqueue(StorageId storage_id) {
   const MutexLock lock(mutex_);
-  due_.try_emplace(number, deps_.env.clock.Monotonic());
+  due_.try_emplace(storage_id, deps_.env.clock.Monotonic());
 }
 
 std::size_t InventoryAudit::waiting() const {
@@ -59,20 +59,20 @@ Status InventoryAudit::ExamineNext(const std::stop_token& cancelled) {
   if (next == due_.end() || next->second > deps_.env.clock.Monotonic()) {
     return Ok();
   }
-  const PartitionId number = next->first;
+  const StorageId storage_id = next->first;
   lock.Unlock();
-  Status examined = deps_.is_in_use(number) ? Examine(number, cancelled) : Ok();
+  Status examined = deps_.is_in_use(storage_id) ? Examine(storage_id, cancelled) : Ok();
   lock.Lock();
   if (examined || examined.error().code() == Code::kCorruption) {  // Damage is reported already.
-    due_.erase(number);
+    due_.erase(storage_id);
     return Ok();
   }
-  due_[number] = deps_.env.clock.Monotonic() + kExamineAgainAfter;
+  due_[storage_id] = deps_.env.clock.Monotonic() + kExamineAgainAfter;
   return examined;
 }
 
-Status InventoryAudit::Examine(PartitionId number, const std::stop_token& cancelled) {
-  const PartitionId partition = LocalRecords::PartitionOf(number);
+Status InventoryAudit::Examine(StorageId storage_id, const std::stop_token& cancelled) {
+  const PartitionId partition = PartitionOf(storage_id);
   const std::shared_ptr<Repository> repository =
       QUORATE_TRY(internal::OpenNow(deps_.repositories, partition));
   QUORATE_TRY(repository->objects().CompareInventory());

@@ -36,16 +36,16 @@ class InventoryAudit {
     const kv::Store& store;
     Repositories& repositories;
     std::chrono::microseconds scrub_interval;
-    // The numbers (LocalRecords) of the replicas in use.
-    std::function<std::vector<PartitionId>()> list_replicas;
-    std::function<bool(PartitionId number)> is_in_use;
+    // Returns the replicas in use.
+    std::function<std::vector<StorageId>()> list_replicas;
+    std::function<bool(StorageId storage_id)> is_in_use;
   };
 
   explicit InventoryAudit(Deps deps) : deps_(std::move(deps)) {}
 
   // Once a second. Compares some more replicas, if a pass is due or under way.
   void Continue();
-  void Enqueue(PartitionId number);
+  void Enqueue(StorageId storage_id);
   // Once a second. May take minutes.
   Status ExamineNext(const std::stop_token& cancelled);
 
@@ -53,15 +53,15 @@ class InventoryAudit {
   std::size_t waiting() const;
 
  private:
-  Status Examine(PartitionId number, const std::stop_token& cancelled);
+  Status Examine(StorageId storage_id, const std::stop_token& cancelled);
 
   const Deps deps_;
   // Used by Continue().
-  std::vector<PartitionId> left_;
+  std::vector<StorageId> left_;
   std::chrono::nanoseconds next_pass_{0};
 
   mutable Mutex mutex_;
-  std::map<PartitionId, std::chrono::nanoseconds> due_ QUORATE_GUARDED_BY(mutex_);
+  std::map<StorageId, std::chrono::nanoseconds> due_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -128,9 +128,10 @@ class LfsCopier {
 
   // The switch to the copy may delete them.
   Result<bool> CopyFromFormerReplicas(const txn::LfsFile& file) {
-    for (PartitionId number = request_.partition; number < request_.number;
-         number = LocalRecords::NextNumber(number)) {
-      const std::string path = deps_.data.partition(number) + "/" + objects::NameOfLfsFile(file.id);
+    for (StorageId storage_id = FirstStorageId(request_.partition);
+         storage_id < request_.storage_id; storage_id = NextStorageId(storage_id)) {
+      const std::string path =
+          deps_.data.partition(storage_id) + "/" + objects::NameOfLfsFile(file.id);
       const auto read = [&](std::uint64_t offset) {
         return PieceOrCorruption(deps_.env.files.ReadRange(path, offset, kLocalPieceBytes));
       };

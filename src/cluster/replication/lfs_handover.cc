@@ -32,7 +32,7 @@ Result<bool> RecordsLfsFile(Partition& partition, const Sha256Digest& id) {
 void LfsHandover::Register(RpcServer& rpc) {
   rpc.HandleProto<proto::OfferLfsFilesRequest>(
       internal::kOfferLfsFiles, Pool::kRemote, [this](const auto& request, NodeId from) {
-        return Take(from, PartitionId{request.number()},
+        return Take(from, StorageId{request.number()},
                     Ids(request.ids().begin(), request.ids().end()));
       });
   rpc.HandleFields<internal::ReadPieceRequest>(
@@ -42,13 +42,13 @@ void LfsHandover::Register(RpcServer& rpc) {
         if (!id) {
           return MalformedCall(internal::kReadOfferedLfsFile);
         }
-        return ReadOffered(PartitionId{request.holder}, *id, request.offset, request.length);
+        return ReadOffered(StorageId{request.holder}, *id, request.offset, request.length);
       });
 }
 
 // It lists the folder, because the records of the former replica may be gone.
-Status LfsHandover::HandOver(PartitionId number, const std::vector<NodeId>& voters) {
-  const std::string top = deps_.data.partition(number) + "/lfs/";
+Status LfsHandover::HandOver(StorageId storage_id, const std::vector<NodeId>& voters) {
+  const std::string top = deps_.data.partition(storage_id) + "/lfs/";
   const Result<std::vector<std::string>> folders = deps_.env.files.List(top);
   if (!folders) {
     return folders.error().code() == Code::kNotFound ? Ok() : Status(folders.error());
@@ -63,19 +63,19 @@ Status LfsHandover::HandOver(PartitionId number, const std::vector<NodeId>& vote
         ids.push_back(name);
       }
       if (ids.size() == kOfferedAtOnce) {
-        QUORATE_TRY(OfferToAny(voters, number, ids));
+        QUORATE_TRY(OfferToAny(voters, storage_id, ids));
         ids.clear();
       }
     }
   }
-  return ids.empty() ? Ok() : OfferToAny(voters, number, ids);
+  return ids.empty() ? Ok() : OfferToAny(voters, storage_id, ids);
 }
 
-Status LfsHandover::OfferToAny(const std::vector<NodeId>& voters, PartitionId number,
+Status LfsHandover::OfferToAny(const std::vector<NodeId>& voters, StorageId storage_id,
                                const Ids& ids) {
   Status result = Error(Code::kUnavailable, "no voter is known");
   for (const NodeId voter : voters) {
-    const Result<std::string> answer = Offer(voter, number, ids);
+    const Result<std::string> answer = Offer(voter, storage_id, ids);
     if (answer) {
       return Ok();
     }
@@ -84,21 +84,20 @@ Status LfsHandover::OfferToAny(const std::vector<NodeId>& voters, PartitionId nu
   return result;
 }
 
-Result<std::string> LfsHandover::Offer(NodeId voter, PartitionId number, const Ids& ids) {
+Result<std::string> LfsHandover::Offer(NodeId voter, StorageId storage_id, const Ids& ids) {
   if (voter == self()) {
-    return Take(voter, number, ids);
+    return Take(voter, storage_id, ids);
   }
   proto::OfferLfsFilesRequest request;
-  request.set_number(number.value);
+  request.set_number(storage_id.value);
   request.mutable_ids()->Add(ids.begin(), ids.end());
   return internal::WaitForCall(deps_.links, voter, peer::Channel::kCalls, internal::kOfferLfsFiles,
                                request.SerializeAsString(), kLfsOfferTimeout);
 }
 
 // This function never fails with kInvalidArgument, because a node of 0.4.0 would then delete the files that it offers.
-Result<std::string> LfsHandover::Take(NodeId from, PartitionId number, const Ids& ids) {
-  const std::shared_ptr<Partition> partition =
-      deps_.registry.Find(LocalRecords::PartitionOf(number));
+Result<std::string> LfsHandover::Take(NodeId from, StorageId storage_id, const Ids& ids) {
+  const std::shared_ptr<Partition> partition = deps_.registry.Find(PartitionOf(storage_id));
   // A missing record is evidence only on a member that has everything which was committed.
   if (partition == nullptr || !partition->has_objects() ||
       !internal::WaitUntilCurrent(partition->transactions(), kHandoverStepTimeout)) {
@@ -106,7 +105,7 @@ Result<std::string> LfsHandover::Take(NodeId from, PartitionId number, const Ids
   }
   for (const std::string& hex : ids) {
     const auto id = git::ParseLfsId(hex);
-    const Status taken = id ? TakeOne(*partition, from, number, *id)
+    const Status taken = id ? TakeOne(*partition, from, storage_id, *id)
                             : Status(MalformedCall(internal::kOfferLfsFiles));
     if (!taken) {
       return Error(Code::kUnavailable, taken.error().message());
@@ -115,7 +114,7 @@ Result<std::string> LfsHandover::Take(NodeId from, PartitionId number, const Ids
   return std::string();
 }
 
-Status LfsHandover::TakeOne(Partition& partition, NodeId from, PartitionId number,
+Status LfsHandover::TakeOne(Partition& partition, NodeId from, StorageId storage_id,
                             const Sha256Digest& id) {
   if (!QUORATE_TRY(RecordsLfsFile(partition, id))) {
     return Ok();
@@ -125,23 +124,23 @@ Status LfsHandover::TakeOne(Partition& partition, NodeId from, PartitionId numbe
     return intact;
   }
   Transfer transfer = partition.NewTransfer(
-      {.node = from, .method = internal::kReadOfferedLfsFile, .holder = number.value});
+      {.node = from, .method = internal::kReadOfferedLfsFile, .holder = storage_id.value});
   Status taken =
       partition.ReplaceLfsFile(id, from, [&](std::uint64_t offset) -> Result<std::string> {
         if (partition.stopping().stop_requested()) {
           return Error(Code::kCancelled, "the partition is being closed");
         }
-        return from == self() ? ReadOffered(number, id, offset, internal::kPieceBytesMax)
+        return from == self() ? ReadOffered(storage_id, id, offset, internal::kPieceBytesMax)
                               : transfer.Read(id.ToHex(), offset);
       });
   // kCorruption: the offered file was read to its end, and has other bytes, too.
   return !taken && taken.error().code() == Code::kCorruption ? Ok() : taken;
 }
 
-Result<std::string> LfsHandover::ReadOffered(PartitionId number, const Sha256Digest& id,
+Result<std::string> LfsHandover::ReadOffered(StorageId storage_id, const Sha256Digest& id,
                                              std::uint64_t offset, std::uint64_t length) const {
-  return deps_.env.files.ReadRange(deps_.data.partition(number) + "/" + objects::NameOfLfsFile(id),
-                                   offset, length);
+  return deps_.env.files.ReadRange(
+      deps_.data.partition(storage_id) + "/" + objects::NameOfLfsFile(id), offset, length);
 }
 
 }  // namespace quorate::cluster

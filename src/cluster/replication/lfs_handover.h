@@ -36,19 +36,19 @@ class LfsHandover {
 
   void Register(RpcServer& rpc);
 
-  // Ok: each file in the folder of `number` is intact on one of `voters`, has no record any more, or is damaged here.
+  // Ok: each file in the folder of `storage_id` is intact on one of `voters`, has no record any more, or is damaged here.
   // The replicas of the voters must be open.
-  Status HandOver(PartitionId number, const std::vector<NodeId>& voters);
+  Status HandOver(StorageId storage_id, const std::vector<NodeId>& voters);
 
  private:
   using Ids = std::vector<std::string>;  // In hexadecimal.
 
-  Status OfferToAny(const std::vector<NodeId>& voters, PartitionId number, const Ids& ids);
-  Result<std::string> Offer(NodeId voter, PartitionId number, const Ids& ids);
-  Result<std::string> Take(NodeId from, PartitionId number, const Ids& ids);
-  Status TakeOne(Partition& partition, NodeId from, PartitionId number, const Sha256Digest& id);
-  Result<std::string> ReadOffered(PartitionId number, const Sha256Digest& id, std::uint64_t offset,
-                                  std::uint64_t length) const;
+  Status OfferToAny(const std::vector<NodeId>& voters, StorageId storage_id, const Ids& ids);
+  Result<std::string> Offer(NodeId voter, StorageId storage_id, const Ids& ids);
+  Result<std::string> Take(NodeId from, StorageId storage_id, const Ids& ids);
+  Status TakeOne(Partition& partition, NodeId from, StorageId storage_id, const Sha256Digest& id);
+  Result<std::string> ReadOffered(StorageId storage_id, const Sha256Digest& id,
+                                  std::uint64_t offset, std::uint64_t length) const;
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;

@@ -108,8 +108,8 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
     return nullptr;
   }
   const log::LogStore& logs = *deps_.stores->logs;
-  const PartitionId number = deps_.records.StoredAs(partition);
-  const Result<log::Member> stored = logs.FindMember(number);
+  const StorageId storage_id = deps_.records.StoredAs(partition);
+  const Result<log::Member> stored = logs.FindMember(storage_id);
   if (stored && stored->identity.replica == replica) {
     // A group that sleeps wakes with the first vote that is asked for.
     deps_.repositories.Open(partition, [this, message](const auto&) {
@@ -119,7 +119,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
     });
     return nullptr;
   }
-  const auto removed = logs.FindTombstone(number);
+  const auto removed = logs.FindTombstone(storage_id);
   if (!stored && removed && *removed && **removed == replica) {
     // It may not come back, because it has forgotten its votes.
     NotifySender(deps_.links, internal::kReplicaIsGone, message);
@@ -203,8 +203,9 @@ std::vector<std::string> ReplicaProvisioner::ListFoldersToLink(PartitionId parti
   std::vector<std::string> folders =
       FindFamilyFolders(partition, deps_.catalog, deps_.records, deps_.data,
                         {.count = kRelativesUsedMax, .is_useful = has_packs});
-  const PartitionId in_use = deps_.records.StoredAs(partition);
-  for (PartitionId former = partition; former < in_use; former = LocalRecords::NextNumber(former)) {
+  const StorageId in_use = deps_.records.StoredAs(partition);
+  for (StorageId former = FirstStorageId(partition); former < in_use;
+       former = NextStorageId(former)) {
     if (std::string folder = deps_.data.partition(former); deps_.env.files.Exists(folder)) {
       folders.push_back(std::move(folder));
     }
@@ -269,8 +270,8 @@ void ReplicaProvisioner::Behind(PartitionId partition, ReplicaId leader) {
   deps_.lagging.NoteOffer(partition);
   Start(partition, {.by = NodeOf(leader), .urgent = true},
         [this, partition, leader]() -> std::function<void()> {
-          const PartitionId stored_as = deps_.records.StoredAs(partition);
-          const Result<log::Member> stored = deps_.stores->logs->FindMember(stored_as);
+          const StorageId storage_id = deps_.records.StoredAs(partition);
+          const Result<log::Member> stored = deps_.stores->logs->FindMember(storage_id);
           if (!stored) {
             return nullptr;
           }
@@ -284,17 +285,17 @@ void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId source,
                                  OldReplica if_log_is_intact) {
   Start(partition, {.by = NodeOf(source), .urgent = true},
         [this, partition, source, if_log_is_intact]() -> std::function<void()> {
-          const PartitionId number = deps_.records.StoredAs(partition);
-          const Result<log::Member> stored = deps_.stores->logs->FindMember(number);
+          const StorageId storage_id = deps_.records.StoredAs(partition);
+          const Result<log::Member> stored = deps_.stores->logs->FindMember(storage_id);
           if (!stored) {
             return nullptr;
           }
-          return [this, partition, number, replica = stored->identity.replica, source,
+          return [this, partition, storage_id, replica = stored->identity.replica, source,
                   if_log_is_intact] {
             if (!TakeTurnOfFamily(partition, NodeOf(source))) {
               return;
             }
-            const Old old = HasIntactLog(number) ? if_log_is_intact : Old::kLost;
+            const Old old = HasIntactLog(storage_id) ? if_log_is_intact : Old::kLost;
             // If its entries will be dropped, it must acknowledge none after the source was asked.
             const Error why(Code::kCorruption, "the replica is damaged, and is being replaced");
             if (old == Old::kForeign) {
@@ -307,10 +308,11 @@ void ReplicaProvisioner::Damaged(PartitionId partition, ReplicaId source,
         });
 }
 
-bool ReplicaProvisioner::HasIntactLog(PartitionId number) const {
-  const Result<txn::Snapshot> state = txn::Snapshot::Take(number, *deps_.stores->store);
-  const Result<log::StoredLog> stored = deps_.stores->logs->Load(number);
-  return state && stored && deps_.stores->logs->CheckContinues(number, *stored, state->position());
+bool ReplicaProvisioner::HasIntactLog(StorageId storage_id) const {
+  const Result<txn::Snapshot> state = txn::Snapshot::Take(storage_id, *deps_.stores->store);
+  const Result<log::StoredLog> stored = deps_.stores->logs->Load(storage_id);
+  return state && stored &&
+         deps_.stores->logs->CheckContinues(storage_id, *stored, state->position());
 }
 
 bool ReplicaProvisioner::IsBusy(PartitionId partition) const {
@@ -321,19 +323,19 @@ bool ReplicaProvisioner::IsBusy(PartitionId partition) const {
 }
 
 // Both stores are closed. The packs are checked on the way.
-Status ReplicaProvisioner::CarryPacks(PartitionId before, PartitionId number,
+Status ReplicaProvisioner::CarryPacks(StorageId before, StorageId storage_id,
                                       const std::vector<objects::NamedPack>& packs) {
-  const std::optional<CatalogRecord> record = deps_.catalog.Find(LocalRecords::PartitionOf(number));
+  const std::optional<CatalogRecord> record = deps_.catalog.Find(PartitionOf(storage_id));
   if (!record) {
     return internal::WasDeleted();
   }
   const NodeEnv& env = deps_.env;
-  const auto open = [&](PartitionId which) {
+  const auto open = [&](StorageId which) {
     return objects::ObjectStore::Open(deps_.data.partition(which), record->format, env.files,
                                       env.children, env.random, {});
   };
   const std::unique_ptr<objects::ObjectStore> from = QUORATE_TRY(open(before));
-  const std::unique_ptr<objects::ObjectStore> to = QUORATE_TRY(open(number));
+  const std::unique_ptr<objects::ObjectStore> to = QUORATE_TRY(open(storage_id));
   for (const objects::NamedPack& pack : packs) {
     QUORATE_TRY(to->CopySidePack(pack, [&](objects::PackPart part, std::uint64_t offset) {
       return from->ReadSidePack(pack.digest, part, offset, kPieceBytes);
@@ -343,25 +345,25 @@ Status ReplicaProvisioner::CarryPacks(PartitionId before, PartitionId number,
 }
 
 // Data under the partition's own id means that nothing was there before.
-PartitionId ReplicaProvisioner::NumberForCopy(PartitionId partition) const {
-  const PartitionId number = deps_.records.StoredAs(partition);
-  const auto removed = deps_.stores->logs->FindTombstone(number);
-  const bool used = MayHaveReplica(*deps_.stores->logs, number) || !removed || *removed;
-  return used ? deps_.records.NumberOfNextCopy(partition) : number;
+StorageId ReplicaProvisioner::StorageIdForCopy(PartitionId partition) const {
+  const StorageId storage_id = deps_.records.StoredAs(partition);
+  const auto removed = deps_.stores->logs->FindTombstone(storage_id);
+  const bool used = MayHaveReplica(*deps_.stores->logs, storage_id) || !removed || *removed;
+  return used ? deps_.records.StorageIdOfNextCopy(partition) : storage_id;
 }
 
 void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from,
                                         Old old) {
-  const PartitionId number = NumberForCopy(partition);
+  const StorageId storage_id = StorageIdForCopy(partition);
   deps_.env.logger.Info("copying a partition",
                         {{"partition", partition.value}, {"from", from.value}});
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
-  const Result<CopiedState> copied = CopyIntact(partition, number, replica, from, old);
+  const Result<CopiedState> copied = CopyIntact(partition, storage_id, replica, from, old);
   if (!copied) {
     deps_.env.logger.Warn("partition not copied", {{"partition", partition.value},
                                                    {"from", from.value},
                                                    {"reason", copied.error().ToString()}});
-    static_cast<void>(deps_.repositories.DestroyData(number));  // The next start does it, too.
+    static_cast<void>(deps_.repositories.DestroyData(storage_id));  // The next start does it, too.
     if (old == Old::kForeign) {
       Reopen(partition);
     }
@@ -377,21 +379,21 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
         partition,
         [&]() -> Status {
           const std::uint64_t hash = QUORATE_TRY(
-              QUORATE_TRY(txn::Snapshot::Take(number, *deps_.stores->store)).HistoryHash());
-          const PartitionId before = deps_.records.StoredAs(partition);
+              QUORATE_TRY(txn::Snapshot::Take(storage_id, *deps_.stores->store)).HistoryHash());
+          const StorageId before = deps_.records.StoredAs(partition);
           Lsn old_applied;
           if (old == Old::kForeign) {
             old_applied = QUORATE_TRY(txn::Snapshot::Take(before, *deps_.stores->store)).lsn();
           }
           return Replace({.partition = partition,
-                          .number = number,
+                          .storage_id = storage_id,
                           .replica = replica,
                           .state = *copied,
                           .old = old,
                           .history_hash = hash,
                           .old_applied = old_applied,
                           .carry_packs = std::bind_front(&ReplicaProvisioner::CarryPacks, this,
-                                                         before, number)});
+                                                         before, storage_id)});
         },
         replaced.NewCallback());
   }
@@ -417,7 +419,7 @@ void ReplicaProvisioner::CopyAndInstall(PartitionId partition, ReplicaId replica
     if (old != Old::kSound) {
       Pause(partition);
     }
-    static_cast<void>(deps_.repositories.DestroyData(number));
+    static_cast<void>(deps_.repositories.DestroyData(storage_id));
   }
 }
 
@@ -429,9 +431,9 @@ void ReplicaProvisioner::Reopen(PartitionId partition) {
 }
 
 // If the files of `from` are damaged, any node will do whose replica knows of `replica`: its state is a committed one.
-Result<CopiedState> ReplicaProvisioner::CopyIntact(PartitionId partition, PartitionId number,
+Result<CopiedState> ReplicaProvisioner::CopyIntact(PartitionId partition, StorageId storage_id,
                                                    ReplicaId replica, NodeId from, Old old) {
-  Result<CopiedState> copied = Copy(partition, number, from, old);
+  Result<CopiedState> copied = Copy(partition, storage_id, from, old);
   if (copied || copied.error().code() != Code::kCorruption) {
     return copied;
   }
@@ -440,11 +442,11 @@ Result<CopiedState> ReplicaProvisioner::CopyIntact(PartitionId partition, Partit
     return copied;
   }
   for (const peer::PeerState& peer : deps_.links.Peers()) {
-    // No record refers to the number of an unfinished copy, so its data can go.
-    if (!peer.alive || peer.node == from || !deps_.repositories.DestroyData(number)) {
+    // No record refers to the storage id of an unfinished copy, so its data can go.
+    if (!peer.alive || peer.node == from || !deps_.repositories.DestroyData(storage_id)) {
       continue;
     }
-    Result<CopiedState> other = Copy(partition, number, peer.node, old);
+    Result<CopiedState> other = Copy(partition, storage_id, peer.node, old);
     const auto members = consensus::ConfState::Decode(other ? other->conf_state : "");
     if (other && members && members->Contains(replica)) {
       return other;
@@ -466,8 +468,8 @@ bool ReplicaProvisioner::IsPaused(PartitionId partition) {
   return paused_until_.contains(partition);
 }
 
-Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId number, NodeId from,
-                                             Old old) {
+Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, StorageId storage_id,
+                                             NodeId from, Old old) {
   {
     const MutexLock lock(mutex_);
     transfers_.insert_or_assign(partition,
@@ -484,7 +486,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
   }
   Result<CopiedState> copied = CopyState(
       {.partition = partition,
-       .number = number,
+       .storage_id = storage_id,
        .from = from,
        .format = record->format,
        .old = std::move(open),
@@ -517,7 +519,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, PartitionId 
   }
   if (copied && deps_.lagging.MustShrink(partition)) {
     const std::string replica = deps_.data.partition(deps_.records.StoredAs(partition));
-    QUORATE_TRY(CheckCopyFreesSpace(deps_.env.files, replica, deps_.data.partition(number)));
+    QUORATE_TRY(CheckCopyFreesSpace(deps_.env.files, replica, deps_.data.partition(storage_id)));
   }
   return copied;
 }
@@ -554,12 +556,12 @@ Status ReplicaProvisioner::CheckSpace(PartitionId partition) {
 }
 
 Status ReplicaProvisioner::Replace(const ReplicaSwitch& change) {
-  const PartitionId before = deps_.records.StoredAs(change.partition);
+  const StorageId before = deps_.records.StoredAs(change.partition);
   QUORATE_TRY(SwitchReplica(change, *deps_.stores->logs, deps_.records, deps_.env.random));
-  if (before != change.number && change.old == Old::kSound) {
+  if (before != change.storage_id && change.old == Old::kSound) {
     // Deleting is safe: the copy was checked, and has every entry that the old replica had committed or acknowledged.
     // The next start removes what is left over.
-    QUORATE_CHECK(deps_.records.StoredAs(change.partition) == change.number);
+    QUORATE_CHECK(deps_.records.StoredAs(change.partition) == change.storage_id);
     static_cast<void>(deps_.repositories.DestroyData(before));
   }
   return Ok();

@@ -103,12 +103,12 @@ class ReplicaProvisioner {
   void DeliverHeld(PartitionId partition);
   void CopyAndInstall(PartitionId partition, ReplicaId replica, NodeId from, Old old);
   void Reopen(PartitionId partition);
-  Result<CopiedState> CopyIntact(PartitionId partition, PartitionId number, ReplicaId replica,
+  Result<CopiedState> CopyIntact(PartitionId partition, StorageId storage_id, ReplicaId replica,
                                  NodeId from, Old old);
   // For a copy that would fail again in the same way.
   void Pause(PartitionId partition);
   bool IsPaused(PartitionId partition);
-  Result<CopiedState> Copy(PartitionId partition, PartitionId number, NodeId from, Old old);
+  Result<CopiedState> Copy(PartitionId partition, StorageId storage_id, NodeId from, Old old);
   bool CopiesRelativeOf(PartitionId partition, bool is_urgent) const QUORATE_REQUIRES(mutex_);
   bool TakeTurnOfFamily(PartitionId partition, NodeId from);
   void ExpectRelativesOf(PartitionId partition);
@@ -117,10 +117,10 @@ class ReplicaProvisioner {
   void KeepPace(std::size_t bytes);
   Status CheckSpace(PartitionId partition);
   Status Replace(const ReplicaSwitch& change);
-  Status CarryPacks(PartitionId before, PartitionId number,
+  Status CarryPacks(StorageId before, StorageId storage_id,
                     const std::vector<objects::NamedPack>& packs);
-  bool HasIntactLog(PartitionId number) const;
-  PartitionId NumberForCopy(PartitionId partition) const;
+  bool HasIntactLog(StorageId storage_id) const;
+  StorageId StorageIdForCopy(PartitionId partition) const;
 
   const Deps deps_;
   LimitedPool openings_;

@@ -58,14 +58,14 @@ std::optional<internal::DescribeReplicaResponse> AskForState(peer::Links& links,
 
 // Begins a copy, if another member can serve one now. An error needs a person.
 Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
-  const PartitionId number = deps_.records.StoredAs(partition);
+  const StorageId storage_id = deps_.records.StoredAs(partition);
   // A copy takes over its vote, so that must be readable.
-  (void)QUORATE_TRY(deps_.stores.logs->FindReplica(number));
-  const log::Member stored = QUORATE_TRY(deps_.stores.logs->FindMember(number));
+  (void)QUORATE_TRY(deps_.stores.logs->FindReplica(storage_id));
+  const log::Member stored = QUORATE_TRY(deps_.stores.logs->FindMember(storage_id));
   const auto members = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
   const Result<Lsn> applied = AppliedAt(partition);  // The state may be what is damaged.
   if (applied) {
-    QUORATE_TRY(deps_.records.SaveFence(number, *applied));  // For `quorate recover`.
+    QUORATE_TRY(deps_.records.SaveFence(storage_id, *applied));  // For `quorate recover`.
   }
   if (deps_.provisioner.AwaitsTurn(partition)) {
     return Ok();
@@ -117,8 +117,8 @@ Status ReplicaRepair::Repair(const std::string& name, PartitionId partition) {
 
 // As far as the state says. The damage may be in the log, which is not read here.
 Result<Lsn> ReplicaRepair::AppliedAt(PartitionId partition) const {
-  const PartitionId number = deps_.records.StoredAs(partition);
-  return QUORATE_TRY(txn::Snapshot::Take(number, *deps_.stores.store)).lsn();
+  const StorageId storage_id = deps_.records.StoredAs(partition);
+  return QUORATE_TRY(txn::Snapshot::Take(storage_id, *deps_.stores.store)).lsn();
 }
 
 Result<std::string> ReplicaRepair::Describe(const std::string& request) {

@@ -11,7 +11,7 @@ namespace quorate::cluster {
 namespace {
 
 // Two histories may use one term. Entries of the old one would fence every replica that gets them from here.
-Result<bool> ContinuesCopy(const ReplicaSwitch& change, PartitionId before, Lsn last,
+Result<bool> ContinuesCopy(const ReplicaSwitch& change, StorageId before, Lsn last,
                            const log::LogStore& logs) {
   std::optional<std::uint64_t> expected;
   QUORATE_TRY(logs.ForEachSize(before, change.state.position.lsn.Next(), last.Next(),
@@ -23,7 +23,7 @@ Result<bool> ContinuesCopy(const ReplicaSwitch& change, PartitionId before, Lsn 
 
 // Returns the last entry that the new replica takes over from the old one. If the old log agrees with the checkpoint and
 // continues after it, the group may count on those entries.
-Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
+Result<Lsn> FindLastKept(const ReplicaSwitch& change, StorageId before,
                          const log::StoredReplica& old, const log::LogStore& logs) {
   const Position copied = change.state.position;
   const Error too_old(Code::kConflict, "the replica has newer entries than the copy");
@@ -48,8 +48,7 @@ Result<Lsn> FindLastKept(const ReplicaSwitch& change, PartitionId before,
   return old.hard_state.commit < copied.lsn || damaged ? Result<Lsn>(copied.lsn) : too_old;
 }
 
-Status CarryEntries(const ReplicaSwitch& change, PartitionId before, Lsn last,
-                    log::LogStore& logs) {
+Status CarryEntries(const ReplicaSwitch& change, StorageId before, Lsn last, log::LogStore& logs) {
   Lsn lsn = change.state.position.lsn;
   std::vector<objects::NamedPack> packs;
   QUORATE_TRY(
@@ -60,7 +59,7 @@ Status CarryEntries(const ReplicaSwitch& change, PartitionId before, Lsn last,
   if (!packs.empty()) {
     QUORATE_TRY(change.carry_packs(packs));
   }
-  return logs.CopyEntries(before, change.number, change.state.position.lsn.Next(), last.Next());
+  return logs.CopyEntries(before, change.storage_id, change.state.position.lsn.Next(), last.Next());
 }
 
 }  // namespace
@@ -68,7 +67,7 @@ Status CarryEntries(const ReplicaSwitch& change, PartitionId before, Lsn last,
 Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalRecords& records,
                      env::Random& random) {
   const Position copied = change.state.position;
-  const PartitionId before = records.StoredAs(change.partition);
+  const StorageId before = records.StoredAs(change.partition);
   consensus::HardState hard{.term = copied.term, .vote = {}, .commit = copied.lsn};
   const Result<log::StoredReplica> old = logs.FindReplica(before);
   const bool damaged = change.old != OldReplica::kSound;
@@ -76,7 +75,7 @@ Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalReco
     return old.error();  // It may have voted, and must not vote again.
   }
   Lsn last = copied.lsn;
-  if (old && before != change.number && !QUORATE_INJECTED(injected_bugs, install_old_copies)) {
+  if (old && before != change.storage_id && !QUORATE_INJECTED(injected_bugs, install_old_copies)) {
     last = QUORATE_TRY(FindLastKept(change, before, *old, logs));
     QUORATE_CHECK(last >= copied.lsn);
     hard.commit = std::clamp(old->hard_state.commit, copied.lsn, last);
@@ -88,16 +87,17 @@ Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalReco
     QUORATE_CHECK(hard.term >= old->hard_state.term);
     QUORATE_CHECK(damaged || hard.commit >= old->hard_state.commit);
   }
-  QUORATE_TRY(logs.Install(change.number, {.replica = change.replica, .incarnation = random.Next()},
-                           hard, copied, change.state.conf_state));
+  QUORATE_TRY(logs.Install(change.storage_id,
+                           {.replica = change.replica, .incarnation = random.Next()}, hard, copied,
+                           change.state.conf_state));
   if (last > copied.lsn) {
     QUORATE_TRY(CarryEntries(change, before, last, logs));
   }
   QUORATE_FAULT("cluster.copy_before_switch");
-  if (before == change.number) {
+  if (before == change.storage_id) {
     return Ok();
   }
-  QUORATE_TRY(records.Switch(change.partition, change.number,
+  QUORATE_TRY(records.Switch(change.partition, change.storage_id,
                              damaged ? LocalRecords::Old::kSetAside : LocalRecords::Old::kUnused));
   QUORATE_FAULT("cluster.copy_after_switch");
   return Ok();

@@ -29,7 +29,7 @@ enum class OldReplica : std::uint8_t {
 
 struct ReplicaSwitch {
   PartitionId partition;
-  PartitionId number;  // Of the copy.
+  StorageId storage_id;  // Of the copy.
   ReplicaId replica;
   CopiedState state{};
   OldReplica old = OldReplica::kSound;

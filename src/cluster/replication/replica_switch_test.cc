@@ -21,9 +21,10 @@ class ReplicaSwitchTest : public ::testing::Test {
   void SetUp() override {
     ASSERT_TRUE(records_.Load());
     const consensus::HardState hard{.term = kTerm, .vote = kLeader, .commit = Lsn{10}};
-    ASSERT_TRUE(world_.store().Install(kPartition, {.replica = kSelf, .incarnation = 1}, hard,
+    ASSERT_TRUE(world_.store().Install(FirstStorageId(kPartition),
+                                       {.replica = kSelf, .incarnation = 1}, hard,
                                        {.lsn = Lsn{10}, .term = kTerm}, "members"));
-    log::PersistRequest request{.partition = kPartition, .hard_state = hard};
+    log::PersistRequest request{.storage_id = FirstStorageId(kPartition), .hard_state = hard};
     request.hard_state->commit = Lsn{20};
     for (std::uint64_t lsn = 11; lsn <= 25; ++lsn) {
       request.entries.push_back({.lsn = Lsn{lsn}, .term = kTerm, .data = ""});
@@ -35,7 +36,7 @@ class ReplicaSwitchTest : public ::testing::Test {
   Status Switch(OldReplica old, Lsn copied, Term term = kTerm) {
     return SwitchReplica(
         {.partition = kPartition,
-         .number = records_.NumberOfNextCopy(kPartition),
+         .storage_id = records_.StorageIdOfNextCopy(kPartition),
          .replica = kSelf,
          .state = {.position = {.lsn = copied, .term = term}, .conf_state = "members"},
          .old = old,
@@ -53,7 +54,7 @@ class ReplicaSwitchTest : public ::testing::Test {
 
 TEST_F(ReplicaSwitchTest, ASoundReplicaRefusesAnOlderCopy) {
   EXPECT_EQ(Switch(OldReplica::kSound, Lsn{15}).error().code(), Code::kConflict);
-  EXPECT_EQ(records_.StoredAs(kPartition), kPartition);
+  EXPECT_EQ(records_.StoredAs(kPartition), FirstStorageId(kPartition));
 }
 
 TEST_F(ReplicaSwitchTest, AVoteThatCannotBeReadIsNotForgotten) {
@@ -63,13 +64,13 @@ TEST_F(ReplicaSwitchTest, AVoteThatCannotBeReadIsNotForgotten) {
   }
 
   EXPECT_FALSE(Switch(OldReplica::kSound, Lsn{30}));
-  EXPECT_EQ(records_.StoredAs(kPartition), kPartition);
+  EXPECT_EQ(records_.StoredAs(kPartition), FirstStorageId(kPartition));
 }
 
 TEST_F(ReplicaSwitchTest, ADamagedReplicaKeepsWhatItHasAcknowledged) {
   ASSERT_TRUE(Switch(OldReplica::kDamaged, Lsn{15}));
 
-  EXPECT_NE(records_.StoredAs(kPartition), kPartition);
+  EXPECT_NE(records_.StoredAs(kPartition), FirstStorageId(kPartition));
   EXPECT_EQ(InUse().last, Lsn{25});
   EXPECT_EQ(InUse().hard_state.commit, Lsn{20});
 }
@@ -84,13 +85,13 @@ TEST_F(ReplicaSwitchTest, AForeignReplicaKeepsOnlyItsVoteWhileTheLeaderIsBehind)
 
 TEST_F(ReplicaSwitchTest, AForeignReplicaRefusesTheCopyOfADeposedLeader) {
   EXPECT_EQ(Switch(OldReplica::kForeign, Lsn{19}, Term{6}).error().code(), Code::kConflict);
-  EXPECT_EQ(records_.StoredAs(kPartition), kPartition);
+  EXPECT_EQ(records_.StoredAs(kPartition), FirstStorageId(kPartition));
 }
 
 TEST_F(ReplicaSwitchTest, AForeignReplicaKeepsWhatALeaderThatCaughtUpMayCountOn) {
   ASSERT_TRUE(Switch(OldReplica::kForeign, Lsn{20}));
 
-  EXPECT_NE(records_.StoredAs(kPartition), kPartition);
+  EXPECT_NE(records_.StoredAs(kPartition), FirstStorageId(kPartition));
   EXPECT_EQ(InUse().last, Lsn{25});
 }
 

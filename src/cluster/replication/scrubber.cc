@@ -42,9 +42,9 @@ Error BeingReplaced() {
   return {Code::kUnavailable, "the replica is being replaced"};
 }
 
-void LogSuspicion(env::Logger& logger, PartitionId number, std::string_view reason) {
+void LogSuspicion(env::Logger& logger, StorageId storage_id, std::string_view reason) {
   logger.Warn("replica may be damaged",
-              {{"partition", LocalRecords::PartitionOf(number).value}, {"reason", reason}});
+              {{"partition", PartitionOf(storage_id).value}, {"reason", reason}});
 }
 
 }  // namespace
@@ -68,7 +68,9 @@ Scrubber::Scrubber(const Deps& deps)
               .repositories = deps.repositories,
               .scrub_interval = deps.options.scrub_interval,
               .list_replicas = std::bind_front(&Scrubber::ListReplicas, this),
-              .is_in_use = [this](PartitionId number) { return FindFormat(number).has_value(); }}) {
+              .is_in_use = [this](StorageId storage_id) {
+                return FindFormat(storage_id).has_value();
+              }}) {
   // If the file is lost, a reader or the next pass finds the damage again.
   Result<DamageVerdicts> loaded = LoadSuspects(deps_.data.path(), deps_.env.files);
   if (!loaded) {
@@ -78,29 +80,29 @@ Scrubber::Scrubber(const Deps& deps)
   const MutexLock saving(save_mutex_);
   const MutexLock lock(mutex_);
   saved_ = *std::move(loaded);
-  for (const auto& [number, verdict] : saved_) {
-    suspects_[number].verdict = verdict;
+  for (const auto& [storage_id, verdict] : saved_) {
+    suspects_[storage_id].verdict = verdict;
     if (verdict.damage != KnownDamage::kNone) {
-      newly_damaged_.insert(number);  // The former process may not have finished the family.
+      newly_damaged_.insert(storage_id);  // The former process may not have finished the family.
     }
     if (verdict.damage == KnownDamage::kObjects) {
-      untraced_.insert(number);
+      untraced_.insert(storage_id);
     }
   }
 }
 
-PackScanner::Deps Scrubber::DepsOfScanner(std::function<std::vector<PartitionId>()> list_replicas,
+PackScanner::Deps Scrubber::DepsOfScanner(std::function<std::vector<StorageId>()> list_replicas,
                                           std::function<bool()> is_wanted) {
   return {.env = deps_.env,
           .data = deps_.data,
           .store = deps_.store,
           .interval = deps_.options.scrub_interval,
           .list_replicas = std::move(list_replicas),
-          .find_format = [this](PartitionId number) { return FindFormat(number); },
+          .find_format = [this](StorageId storage_id) { return FindFormat(storage_id); },
           .on_suspicion = std::bind_front(&Scrubber::AddSuspect, this),
           .on_damaged_pack = std::bind_front(&Scrubber::NoteDamagedPack, this),
           .on_damaged_lfs_file = std::bind_front(&Scrubber::NoteDamagedLfsFile, this),
-          .on_damaged_index = [this](PartitionId number) { audit_.Enqueue(number); },
+          .on_damaged_index = [this](StorageId storage_id) { audit_.Enqueue(storage_id); },
           .is_wanted = std::move(is_wanted),
           .generation = [this] { return damaged_packs_.generation(); }};
 }
@@ -109,19 +111,19 @@ PackScanner::Deps Scrubber::DepsOfScanner(std::function<std::vector<PartitionId>
 PackScanner::Deps Scrubber::DepsOfTracer() {
   PackScanner::Deps deps = DepsOfScanner(std::bind_front(&Scrubber::TakeUntraced, this),
                                          std::bind_front(&Scrubber::HasUntraced, this));
-  deps.find_format = [this](PartitionId number) {
-    const auto record = deps_.catalog.Find(LocalRecords::PartitionOf(number));
+  deps.find_format = [this](StorageId storage_id) {
+    const auto record = deps_.catalog.Find(PartitionOf(storage_id));
     return record ? std::optional(record->format) : std::nullopt;
   };
-  deps.on_suspicion = [](PartitionId, const Error&) {};  // The replica awaits a check anyway.
+  deps.on_suspicion = [](StorageId, const Error&) {};  // The replica awaits a check anyway.
   deps.reads_only_packs = true;
   return deps;
 }
 
 void Scrubber::DivertDamaged() {
   const MutexLock lock(mutex_);
-  for (const auto& [number, suspect] : suspects_) {
-    Divert(LocalRecords::PartitionOf(number));
+  for (const auto& [storage_id, suspect] : suspects_) {
+    Divert(PartitionOf(storage_id));
   }
 }
 
@@ -135,54 +137,55 @@ void Scrubber::Register(RpcServer& rpc) {
       });
 }
 
-std::optional<git::ObjectFormat> Scrubber::FindFormat(PartitionId number) const {
-  const PartitionId partition = LocalRecords::PartitionOf(number);
+std::optional<git::ObjectFormat> Scrubber::FindFormat(StorageId storage_id) const {
+  const PartitionId partition = PartitionOf(storage_id);
   const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
   // A copy that is still arriving has no log yet.
-  const bool in_use = record && deps_.records.StoredAs(partition) == number &&
+  const bool in_use = record && deps_.records.StoredAs(partition) == storage_id &&
                       deps_.repositories.HasReplica(partition);
   return in_use ? std::optional(record->format) : std::nullopt;
 }
 
 // A recovery may return to a replica that was set aside. After a power cut the catalog may lack a repository for a while.
-bool Scrubber::HasData(PartitionId number) const {
-  const PartitionId partition = LocalRecords::PartitionOf(number);
-  return std::ranges::count(deps_.records.SetAside(), number) > 0 ||
-         (deps_.records.StoredAs(partition) == number && deps_.repositories.HasReplica(partition));
+bool Scrubber::HasData(StorageId storage_id) const {
+  const PartitionId partition = PartitionOf(storage_id);
+  return std::ranges::count(deps_.records.SetAside(), storage_id) > 0 ||
+         (deps_.records.StoredAs(partition) == storage_id &&
+          deps_.repositories.HasReplica(partition));
 }
 
-std::vector<PartitionId> Scrubber::ListReplicas() const {
-  if (Result<std::vector<PartitionId>> stored = deps_.logs.Partitions()) {
+std::vector<StorageId> Scrubber::ListReplicas() const {
+  if (Result<std::vector<StorageId>> stored = deps_.logs.StorageIds()) {
     return KeepInUse(*std::move(stored));
   }
   // One damaged record must not end the checks of all replicas.
-  std::vector<PartitionId> numbers;
+  std::vector<StorageId> storage_ids;
   for (const auto& [name, record] : deps_.catalog.List()) {
-    numbers.push_back(deps_.records.StoredAs(record.partition));
+    storage_ids.push_back(deps_.records.StoredAs(record.partition));
   }
-  return KeepInUse(std::move(numbers));
+  return KeepInUse(std::move(storage_ids));
 }
 
 // In ascending order.
-std::vector<PartitionId> Scrubber::KeepInUse(std::vector<PartitionId> numbers) const {
-  std::erase_if(numbers, [this](PartitionId number) { return !FindFormat(number); });
-  std::ranges::sort(numbers);
-  return numbers;
+std::vector<StorageId> Scrubber::KeepInUse(std::vector<StorageId> storage_ids) const {
+  std::erase_if(storage_ids, [this](StorageId storage_id) { return !FindFormat(storage_id); });
+  std::ranges::sort(storage_ids);
+  return storage_ids;
 }
 
-// The numbers that their data has, or would have, on this node.
-std::vector<PartitionId> Scrubber::ListRelatives(PartitionId number) const {
-  std::vector<PartitionId> relatives = deps_.catalog.ListFamily(
-      LocalRecords::PartitionOf(number), std::numeric_limits<std::size_t>::max());
-  for (PartitionId& relative : relatives) {
-    relative = deps_.records.StoredAs(relative);
+// The list includes relatives that have no replica on this node.
+std::vector<StorageId> Scrubber::ListRelatives(StorageId storage_id) const {
+  std::vector<StorageId> relatives;
+  for (const PartitionId relative :
+       deps_.catalog.ListFamily(PartitionOf(storage_id), std::numeric_limits<std::size_t>::max())) {
+    relatives.push_back(deps_.records.StoredAs(relative));
   }
   return relatives;
 }
 
-void Scrubber::DoubtRelatives(PartitionId number) {
+void Scrubber::DoubtRelatives(StorageId storage_id) {
   const MutexLock lock(mutex_);
-  newly_damaged_.insert(number);
+  newly_damaged_.insert(storage_id);
 }
 
 bool Scrubber::DoubtsRelatives() const {
@@ -190,16 +193,16 @@ bool Scrubber::DoubtsRelatives() const {
   return !newly_damaged_.empty();
 }
 
-std::vector<PartitionId> Scrubber::TakeDoubtedRelatives() {
+std::vector<StorageId> Scrubber::TakeDoubtedRelatives() {
   MutexLock lock(mutex_);
-  const std::set<PartitionId> damaged = std::exchange(newly_damaged_, {});
+  const std::set<StorageId> damaged = std::exchange(newly_damaged_, {});
   lock.Unlock();
-  std::set<PartitionId> doubted;
+  std::set<StorageId> doubted;
   std::map<PartitionId, int> listed;
-  for (const PartitionId number : damaged) {
+  for (const StorageId storage_id : damaged) {
     // The relatives of two members are the whole family.
-    if (++listed[deps_.catalog.FindFirstOrigin(LocalRecords::PartitionOf(number))] <= 2) {
-      const std::vector<PartitionId> relatives = ListRelatives(number);
+    if (++listed[deps_.catalog.FindFirstOrigin(PartitionOf(storage_id))] <= 2) {
+      const std::vector<StorageId> relatives = ListRelatives(storage_id);
       doubted.insert(relatives.begin(), relatives.end());
     }
   }
@@ -207,13 +210,13 @@ std::vector<PartitionId> Scrubber::TakeDoubtedRelatives() {
 }
 
 // The tracer may need minutes to find the damaged file, and clones of the relatives must not break off meanwhile.
-void Scrubber::DivertRelatives(PartitionId number) {
-  if (may_link_damage_.contains(number)) {
+void Scrubber::DivertRelatives(StorageId storage_id) {
+  if (may_link_damage_.contains(storage_id)) {
     return;  // With its family.
   }
-  for (const PartitionId relative : KeepInUse(ListRelatives(number))) {
+  for (const StorageId relative : KeepInUse(ListRelatives(storage_id))) {
     may_link_damage_.insert(relative);
-    Divert(LocalRecords::PartitionOf(relative));
+    Divert(PartitionOf(relative));
   }
 }
 
@@ -222,8 +225,8 @@ void Scrubber::ReleaseRelatives() {
   if (tracer_.is_in_pass() || !untraced_.empty()) {
     return;
   }
-  for (const PartitionId number : std::exchange(may_link_damage_, {})) {
-    Divert(LocalRecords::PartitionOf(number));
+  for (const StorageId storage_id : std::exchange(may_link_damage_, {})) {
+    Divert(PartitionOf(storage_id));
   }
 }
 
@@ -232,14 +235,14 @@ bool Scrubber::HasUntraced() const {
   return !untraced_.empty();
 }
 
-std::vector<PartitionId> Scrubber::TakeUntraced() {
+std::vector<StorageId> Scrubber::TakeUntraced() {
   MutexLock lock(mutex_);
-  std::set<PartitionId> numbers = std::exchange(untraced_, {});
+  std::set<StorageId> storage_ids = std::exchange(untraced_, {});
   lock.Unlock();
-  std::erase_if(numbers, [this](PartitionId number) {
-    return deps_.catalog.ListFamily(LocalRecords::PartitionOf(number), 1).empty();
+  std::erase_if(storage_ids, [this](StorageId storage_id) {
+    return deps_.catalog.ListFamily(PartitionOf(storage_id), 1).empty();
   });
-  return {numbers.begin(), numbers.end()};
+  return {storage_ids.begin(), storage_ids.end()};
 }
 
 Status Scrubber::ScanFamilies() {
@@ -250,8 +253,8 @@ Status Scrubber::ScanFamilies() {
   return traced;
 }
 
-void Scrubber::NoteDamagedPack(PartitionId number, const std::string& path, const Error& why) {
-  NoteDamagedLinks(damaged_packs_.Add({.number = number, .path = path}), why.message());
+void Scrubber::NoteDamagedPack(StorageId storage_id, const std::string& path, const Error& why) {
+  NoteDamagedLinks(damaged_packs_.Add({.storage_id = storage_id, .path = path}), why.message());
 }
 
 // Unlike Change(), it writes the file once for thousands of forks.
@@ -260,16 +263,16 @@ void Scrubber::NoteDamagedLinks(const std::vector<DamagedPacks::Link>& links,
   if (links.empty()) {
     return;
   }
-  std::vector<PartitionId> added;
+  std::vector<StorageId> added;
   MutexLock lock(mutex_);
   for (const DamagedPacks::Link& link : links) {
-    const auto [suspect, is_new] = suspects_.try_emplace(link.number);
+    const auto [suspect, is_new] = suspects_.try_emplace(link.storage_id);
     if (!suspect->second.verdict.needs_copy()) {
       suspect->second = {.verdict = {.damage = KnownDamage::kObjects, .unchecked = is_new}};
-      Divert(LocalRecords::PartitionOf(link.number));
+      Divert(PartitionOf(link.storage_id));
     }
     if (is_new) {
-      added.push_back(link.number);
+      added.push_back(link.storage_id);
     }
   }
   if (!added.empty()) {
@@ -277,35 +280,35 @@ void Scrubber::NoteDamagedLinks(const std::vector<DamagedPacks::Link>& links,
   }
   lock.Unlock();
   Save();
-  for (const PartitionId number : added) {
-    LogSuspicion(deps_.env.logger, number, reason);
+  for (const StorageId storage_id : added) {
+    LogSuspicion(deps_.env.logger, storage_id, reason);
   }
 }
 
 // The check repairs the file. Until then the status reports it.
-void Scrubber::NoteDamagedLfsFile(PartitionId number, const Error& why) {
+void Scrubber::NoteDamagedLfsFile(StorageId storage_id, const Error& why) {
   const auto raise = [](Suspect& suspect, bool) {
     suspect.verdict.damage = std::max(suspect.verdict.damage, KnownDamage::kLfsFiles);
     suspect.verdict.unchecked = false;
   };
-  if (Change(number, raise)) {
-    LogSuspicion(deps_.env.logger, number, why.message());
+  if (Change(storage_id, raise)) {
+    LogSuspicion(deps_.env.logger, storage_id, why.message());
   }
 }
 
 // A reader or a check may have met other damage too, so only a new check ends their verdicts.
 void Scrubber::Relink() {
-  const std::vector<PartitionId> relinked = damaged_packs_.Relink(cancel_.get_token());
+  const std::vector<StorageId> relinked = damaged_packs_.Relink(cancel_.get_token());
   if (relinked.empty()) {
     return;
   }
   deps_.on_indexes_discarded();  // Cached answers may have the damaged bytes.
   MutexLock lock(mutex_);
-  for (const PartitionId number : relinked) {
-    const auto suspect = suspects_.find(number);
+  for (const StorageId storage_id : relinked) {
+    const auto suspect = suspects_.find(storage_id);
     if (suspect != suspects_.end() && suspect->second.verdict.unchecked) {
       suspects_.erase(suspect);
-      Divert(LocalRecords::PartitionOf(number));
+      Divert(PartitionOf(storage_id));
     } else if (suspect != suspects_.end()) {
       suspect->second.due = suspect->second.pause = {};
     }
@@ -322,57 +325,57 @@ Status Scrubber::Scan() {
   return scanner_.Continue(deps_.options.scrub_bytes_per_second);
 }
 
-void Scrubber::Note(PartitionId number, Finding finding, std::string_view reason) {
-  const std::uint64_t partition = LocalRecords::PartitionOf(number).value;
+void Scrubber::Note(StorageId storage_id, Finding finding, std::string_view reason) {
+  const std::uint64_t partition = PartitionOf(storage_id).value;
   switch (finding) {
     case Finding::kUnverified:
-      audit_.Enqueue(number);
+      audit_.Enqueue(storage_id);
       break;
     case Finding::kUnreadable:
-      AddSuspect(number, Error(Code::kInternal, std::string(reason)));
+      AddSuspect(storage_id, Error(Code::kInternal, std::string(reason)));
       break;
     case Finding::kDamage:
-      NoteReported(number, KnownDamage::kObjects, reason);
+      NoteReported(storage_id, KnownDamage::kObjects, reason);
       break;
     case Finding::kLostLfsFile:  // Other nodes would serve its clients no better.
-      NoteReported(number, KnownDamage::kLfsFiles, reason);
+      NoteReported(storage_id, KnownDamage::kLfsFiles, reason);
       break;
     case Finding::kRepairedLfsFile:
-      DoubtRelatives(number);
+      DoubtRelatives(storage_id);
       break;
     case Finding::kIndexesDiscarded:
-      DoubtRelatives(number);
+      DoubtRelatives(storage_id);
       deps_.env.logger.Warn("damaged indexes removed",
                             {{"partition", partition}, {"reason", reason}});
       deps_.on_indexes_discarded();
       break;
     case Finding::kDispute:
       deps_.env.logger.Fail("removal refused", {{"partition", partition}, {"reason", reason}});
-      SetDisputed(number, true);
-      AddSuspect(number, Error(Code::kCorruption, std::string(reason)));
+      SetDisputed(storage_id, true);
+      AddSuspect(storage_id, Error(Code::kCorruption, std::string(reason)));
       break;
     case Finding::kPruned:
-      SetDisputed(number, false);
+      SetDisputed(storage_id, false);
       break;
   }
 }
 
 // Makes the replica a suspect. Returns whether it was none before.
-bool Scrubber::Change(PartitionId number,
+bool Scrubber::Change(StorageId storage_id,
                       const std::function<void(Suspect&, bool is_new)>& change) {
   MutexLock lock(mutex_);
-  const auto [suspect, is_new] = suspects_.try_emplace(number);
+  const auto [suspect, is_new] = suspects_.try_emplace(storage_id);
   const DamageVerdict before = suspect->second.verdict;
   change(suspect->second, is_new);
   if (suspect->second.verdict.damage > before.damage) {
-    newly_damaged_.insert(number);
+    newly_damaged_.insert(storage_id);
     if (suspect->second.verdict.damage == KnownDamage::kObjects) {
-      untraced_.insert(number);
-      DivertRelatives(number);
+      untraced_.insert(storage_id);
+      DivertRelatives(storage_id);
     }
   }
   if (Diverts(suspect->second.verdict) != Diverts(before)) {
-    Divert(LocalRecords::PartitionOf(number));
+    Divert(PartitionOf(storage_id));
   }
   if (is_new || suspect->second.verdict != before) {
     lock.Unlock();
@@ -383,14 +386,14 @@ bool Scrubber::Change(PartitionId number,
 
 // Only the verdict on the replica in use counts.
 void Scrubber::Divert(PartitionId partition) {
-  const PartitionId number = deps_.records.StoredAs(partition);
-  const auto suspect = suspects_.find(number);
+  const StorageId storage_id = deps_.records.StoredAs(partition);
+  const auto suspect = suspects_.find(storage_id);
   const bool has_verdict = suspect != suspects_.end() && suspect->second.verdict.needs_copy();
-  deps_.divert(partition,
-               has_verdict ? Diverts(suspect->second.verdict) : may_link_damage_.contains(number));
+  deps_.divert(partition, has_verdict ? Diverts(suspect->second.verdict)
+                                      : may_link_damage_.contains(storage_id));
 }
 
-void Scrubber::NoteReported(PartitionId number, KnownDamage damage, std::string_view reason) {
+void Scrubber::NoteReported(StorageId storage_id, KnownDamage damage, std::string_view reason) {
   const auto raise = [this, damage](Suspect& suspect, bool is_new) {
     if (damage == KnownDamage::kObjects && !suspect.verdict.needs_copy()) {
       suspect.due = {};  // The check ends the diversion if no other replica is better.
@@ -400,23 +403,23 @@ void Scrubber::NoteReported(PartitionId number, KnownDamage damage, std::string_
     suspect.verdict.damage = std::max(suspect.verdict.damage, damage);
     suspect.verdict.unchecked = false;
   };
-  if (Change(number, raise)) {
-    LogSuspicion(deps_.env.logger, number, reason);
+  if (Change(storage_id, raise)) {
+    LogSuspicion(deps_.env.logger, storage_id, reason);
   }
 }
 
-void Scrubber::SetDisputed(PartitionId number, bool disputed) {
+void Scrubber::SetDisputed(StorageId storage_id, bool disputed) {
   const MutexLock lock(mutex_);
   if (disputed) {
-    disputed_.insert(number);
+    disputed_.insert(storage_id);
   } else {
-    disputed_.erase(number);
+    disputed_.erase(storage_id);
   }
 }
 
-void Scrubber::AddSuspect(PartitionId number, const Error& why) {
-  if (Change(number, [](Suspect& suspect, bool) { suspect.verdict.unchecked = false; })) {
-    LogSuspicion(deps_.env.logger, number, why.message());
+void Scrubber::AddSuspect(StorageId storage_id, const Error& why) {
+  if (Change(storage_id, [](Suspect& suspect, bool) { suspect.verdict.unchecked = false; })) {
+    LogSuspicion(deps_.env.logger, storage_id, why.message());
   }
 }
 
@@ -427,24 +430,25 @@ DamageVerdict Scrubber::VerdictOn(PartitionId partition) const {
 }
 
 void Scrubber::PassVerdictTo(Repository& repository) const {
-  const PartitionId number = deps_.records.StoredAs(repository.partition());
+  const StorageId storage_id = deps_.records.StoredAs(repository.partition());
   const MutexLock lock(mutex_);
-  const auto suspect = suspects_.find(number);
+  const auto suspect = suspects_.find(storage_id);
   repository.objects().damage().set_known(
-      may_link_damage_.contains(number) ||
+      may_link_damage_.contains(storage_id) ||
       (suspect != suspects_.end() && suspect->second.verdict.damage == KnownDamage::kObjects));
 }
 
 // An intact suspect stays one, and Confirm() compares it with the other replicas next.
 void Scrubber::NoteChecked(PartitionId partition, KnownDamage damage) {
-  const PartitionId number = deps_.records.StoredAs(partition);
+  const StorageId storage_id = deps_.records.StoredAs(partition);
   if (damage != KnownDamage::kObjects) {
-    damaged_packs_.Forget(number);
+    damaged_packs_.Forget(storage_id);
   }
-  if (const MutexLock lock(mutex_); damage == KnownDamage::kNone && !suspects_.contains(number)) {
+  if (const MutexLock lock(mutex_);
+      damage == KnownDamage::kNone && !suspects_.contains(storage_id)) {
     return;
   }
-  Change(number, [this, damage](Suspect& suspect, bool is_new) {
+  Change(storage_id, [this, damage](Suspect& suspect, bool is_new) {
     if (damage == KnownDamage::kNone) {
       suspect = Suspect();
       return;
@@ -485,8 +489,8 @@ void Scrubber::Save() {
   DamageVerdicts verdicts;
   {
     const MutexLock lock(mutex_);
-    for (const auto& [number, suspect] : suspects_) {
-      verdicts.emplace(number, suspect.verdict);
+    for (const auto& [storage_id, suspect] : suspects_) {
+      verdicts.emplace(storage_id, suspect.verdict);
     }
   }
   if (verdicts == saved_ && !save_failed_) {
@@ -508,14 +512,14 @@ Status Scrubber::Confirm() {
   Status failure = Ok();
   for (bool goes_on = true; goes_on;) {
     Relink();
-    const std::optional<PartitionId> number = FindDue();
-    if (!number) {
+    const std::optional<StorageId> storage_id = FindDue();
+    if (!storage_id) {
       break;
     }
-    const Result<bool> damaged = IsStillDamaged(*number);
-    goes_on = Conclude(*number, damaged);
+    const Result<bool> damaged = IsStillDamaged(*storage_id);
+    goes_on = Conclude(*storage_id, damaged);
     Save();
-    AwaitCopy(*number);
+    AwaitCopy(*storage_id);
     goes_on = goes_on && deps_.env.clock.Monotonic() < end && !cancel_.stop_requested();
     failure = damaged ? failure : Status(damaged.error());
   }
@@ -524,15 +528,15 @@ Status Scrubber::Confirm() {
 
 void Scrubber::ForgetDeleted() {
   const MutexLock lock(mutex_);
-  std::erase_if(disputed_, [this](PartitionId number) { return !FindFormat(number); });
+  std::erase_if(disputed_, [this](StorageId storage_id) { return !FindFormat(storage_id); });
   for (auto next = suspects_.begin(); next != suspects_.end();) {
-    const PartitionId number = next->first;
+    const StorageId storage_id = next->first;
     const bool has_verdict = next->second.verdict.damage != KnownDamage::kNone;
-    if (FindFormat(number) || (has_verdict && HasData(number))) {
+    if (FindFormat(storage_id) || (has_verdict && HasData(storage_id))) {
       ++next;
     } else {
       next = suspects_.erase(next);
-      Divert(LocalRecords::PartitionOf(number));
+      Divert(PartitionOf(storage_id));
     }
   }
 }
@@ -540,48 +544,50 @@ void Scrubber::ForgetDeleted() {
 // A diverted leader neither archives nor sends webhooks, and no other node does that for it.
 void Scrubber::HandOver() {
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
-  std::map<PartitionId, std::vector<NodeId>> diverted;
+  std::map<StorageId, std::vector<NodeId>> diverted;
   std::map<PartitionId, std::vector<NodeId>> better_in_family;  // For those that await their check.
-  const auto family_of = [this](PartitionId number) {
-    return deps_.catalog.FindFirstOrigin(LocalRecords::PartitionOf(number));
+  const auto family_of = [this](StorageId storage_id) {
+    return deps_.catalog.FindFirstOrigin(PartitionOf(storage_id));
   };
   {
     const MutexLock lock(mutex_);
-    for (const auto& [number, suspect] : suspects_) {
-      if (Diverts(suspect.verdict) && suspect.hand_over_due <= now && FindFormat(number)) {
-        diverted.emplace(number, suspect.better);
+    for (const auto& [storage_id, suspect] : suspects_) {
+      if (Diverts(suspect.verdict) && suspect.hand_over_due <= now && FindFormat(storage_id)) {
+        diverted.emplace(storage_id, suspect.better);
       }
       if (!suspect.better.empty()) {
-        better_in_family.emplace(family_of(number), suspect.better);
+        better_in_family.emplace(family_of(storage_id), suspect.better);
       }
     }
   }
-  for (const auto& [number, better] : diverted) {
-    if (deps_.checks.HandOver(LocalRecords::PartitionOf(number),
-                              better.empty() ? better_in_family[family_of(number)] : better)) {
-      Change(number,
+  for (const auto& [storage_id, better] : diverted) {
+    if (deps_.checks.HandOver(PartitionOf(storage_id),
+                              better.empty() ? better_in_family[family_of(storage_id)] : better)) {
+      Change(storage_id,
              [now](Suspect& suspect, bool) { suspect.hand_over_due = now + kPauseAfterHandOver; });
     }
   }
 }
 
 // An unchecked suspect waits while a relative is replaced, so that it can link the new files.
-std::optional<PartitionId> Scrubber::FindDue() const {
+std::optional<StorageId> Scrubber::FindDue() const {
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   const MutexLock lock(mutex_);
-  std::set<PartitionId> waiting;
-  for (const auto& [number, suspect] : suspects_) {
-    if (suspect.relatives_wait_until > now && !waiting.contains(number) && FindFormat(number)) {
-      const std::vector<PartitionId> relatives = ListRelatives(number);
+  std::set<StorageId> waiting;
+  for (const auto& [storage_id, suspect] : suspects_) {
+    if (suspect.relatives_wait_until > now && !waiting.contains(storage_id) &&
+        FindFormat(storage_id)) {
+      const std::vector<StorageId> relatives = ListRelatives(storage_id);
       waiting.insert(relatives.begin(), relatives.end());
     }
   }
-  std::optional<PartitionId> next;
+  std::optional<StorageId> next;
   std::chrono::nanoseconds earliest = now + std::chrono::nanoseconds(1);
-  for (const auto& [number, suspect] : suspects_) {
+  for (const auto& [storage_id, suspect] : suspects_) {
     const bool may_wait = suspect.verdict.damage == KnownDamage::kNone || suspect.verdict.unchecked;
-    if (suspect.due < earliest && !(may_wait && waiting.contains(number)) && FindFormat(number)) {
-      next = number;
+    if (suspect.due < earliest && !(may_wait && waiting.contains(storage_id)) &&
+        FindFormat(storage_id)) {
+      next = storage_id;
       earliest = suspect.due;
     }
   }
@@ -590,11 +596,11 @@ std::optional<PartitionId> Scrubber::FindDue() const {
 
 // The check itself has recorded what it found. A reader may have met damage since. Returns false after a repeated check
 // that has changed nothing.
-bool Scrubber::Conclude(PartitionId number, const Result<bool>& damaged) {
+bool Scrubber::Conclude(StorageId storage_id, const Result<bool>& damaged) {
   const MutexLock lock(mutex_);
-  Suspect& suspect = suspects_[number];
+  Suspect& suspect = suspects_[storage_id];
   if (damaged && !*damaged && suspect.verdict.damage == KnownDamage::kNone) {
-    suspects_.erase(number);
+    suspects_.erase(storage_id);
     return true;
   }
   const bool unreadable = !damaged && !env::IsShortage(damaged) &&
@@ -606,7 +612,7 @@ bool Scrubber::Conclude(PartitionId number, const Result<bool>& damaged) {
   if (((damaged && *damaged) || unreadable) && !std::exchange(suspect.logged, true)) {
     deps_.env.logger.Fail(
         "damaged replica not replaced",
-        {{"partition", LocalRecords::PartitionOf(number).value},
+        {{"partition", PartitionOf(storage_id).value},
          {"reason", unreadable ? damaged.error().message()
                                : "no other replica is intact, or one does not answer"}});
   }
@@ -617,19 +623,19 @@ bool Scrubber::Conclude(PartitionId number, const Result<bool>& damaged) {
 }
 
 // If the other nodes have the objects in other packs, each relative needs a copy of its own. None waits for a period.
-void Scrubber::AwaitCopy(PartitionId number) {
-  if (VerdictOn(LocalRecords::PartitionOf(number)).fenced && damaged_packs_.HasOtherThan(number)) {
+void Scrubber::AwaitCopy(StorageId storage_id) {
+  if (VerdictOn(PartitionOf(storage_id)).fenced && damaged_packs_.HasOtherThan(storage_id)) {
     deps_.repair_soon();
     env::RetryUntil({.pause = std::chrono::milliseconds(10),
                      .timeout = kSmallCopyTakes,
                      .cancelled = env::OnStop(cancel_.get_token())},
-                    [&] { return !FindFormat(number); });
+                    [&] { return !FindFormat(storage_id); });
   }
 }
 
 // Opening comes first: it installs the packs again that a power cut has torn.
-Result<bool> Scrubber::IsStillDamaged(PartitionId number) {
-  const PartitionId partition = LocalRecords::PartitionOf(number);
+Result<bool> Scrubber::IsStillDamaged(StorageId storage_id) {
+  const PartitionId partition = PartitionOf(storage_id);
   Result<std::shared_ptr<Repository>> opened = internal::OpenNow(deps_.repositories, partition);
   if (!opened && env::IsDeviceError(opened.error()) &&
       deps_.checks.GiveUpUnreadable(partition, opened.error(), cancel_.get_token())) {
@@ -664,14 +670,14 @@ void Scrubber::Describe(ReplicaFindings& findings) const {
     findings.damaged.push_back(kMetaPartition);
   }
   const MutexLock lock(mutex_);
-  for (const auto& [number, suspect] : suspects_) {
-    if (suspect.verdict.damage != KnownDamage::kNone && FindFormat(number)) {
-      findings.damaged.push_back(LocalRecords::PartitionOf(number));
+  for (const auto& [storage_id, suspect] : suspects_) {
+    if (suspect.verdict.damage != KnownDamage::kNone && FindFormat(storage_id)) {
+      findings.damaged.push_back(PartitionOf(storage_id));
     }
   }
-  for (const PartitionId number : disputed_) {
-    if (FindFormat(number)) {
-      findings.disputed.push_back(LocalRecords::PartitionOf(number));
+  for (const StorageId storage_id : disputed_) {
+    if (FindFormat(storage_id)) {
+      findings.disputed.push_back(PartitionOf(storage_id));
     }
   }
 }

@@ -81,10 +81,10 @@ class Scrubber {
   Status ScanFamilies();
   // Now and then. Checks the next suspects on all nodes. May take hours.
   Status Confirm();
-  // Has Confirm() check the data under `number`.
-  void AddSuspect(PartitionId number, const Error& why);
+  // Has Confirm() check the data under `storage_id`.
+  void AddSuspect(StorageId storage_id, const Error& why);
   Status Examine() { return audit_.ExamineNext(cancel_.get_token()); }
-  void Note(PartitionId number, Finding finding, std::string_view reason);
+  void Note(StorageId storage_id, Finding finding, std::string_view reason);
   // Before each request: sets objects::DamageWatch::is_known().
   void PassVerdictTo(Repository& repository) const;
   // These four are for ReplicaChecks::Deps.
@@ -112,35 +112,35 @@ class Scrubber {
     std::chrono::nanoseconds pause{0};
   };
 
-  std::optional<git::ObjectFormat> FindFormat(PartitionId number) const;
-  std::vector<PartitionId> ListReplicas() const;
-  std::vector<PartitionId> KeepInUse(std::vector<PartitionId> numbers) const;
-  PackScanner::Deps DepsOfScanner(std::function<std::vector<PartitionId>()> list_replicas,
+  std::optional<git::ObjectFormat> FindFormat(StorageId storage_id) const;
+  std::vector<StorageId> ListReplicas() const;
+  std::vector<StorageId> KeepInUse(std::vector<StorageId> storage_ids) const;
+  PackScanner::Deps DepsOfScanner(std::function<std::vector<StorageId>()> list_replicas,
                                   std::function<bool()> is_wanted);
   PackScanner::Deps DepsOfTracer();
-  std::vector<PartitionId> ListRelatives(PartitionId number) const;
-  void DoubtRelatives(PartitionId number);
+  std::vector<StorageId> ListRelatives(StorageId storage_id) const;
+  void DoubtRelatives(StorageId storage_id);
   bool DoubtsRelatives() const;
-  std::vector<PartitionId> TakeDoubtedRelatives();
-  void DivertRelatives(PartitionId number) QUORATE_REQUIRES(mutex_);
+  std::vector<StorageId> TakeDoubtedRelatives();
+  void DivertRelatives(StorageId storage_id) QUORATE_REQUIRES(mutex_);
   void ReleaseRelatives();
   bool HasUntraced() const;
-  std::vector<PartitionId> TakeUntraced();
-  void NoteDamagedPack(PartitionId number, const std::string& path, const Error& why);
+  std::vector<StorageId> TakeUntraced();
+  void NoteDamagedPack(StorageId storage_id, const std::string& path, const Error& why);
   void NoteDamagedLinks(const std::vector<DamagedPacks::Link>& links, const std::string& reason);
-  void NoteDamagedLfsFile(PartitionId number, const Error& why);
+  void NoteDamagedLfsFile(StorageId storage_id, const Error& why);
   void Relink();
-  bool HasData(PartitionId number) const;
-  bool Change(PartitionId number, const std::function<void(Suspect&, bool is_new)>& change);
+  bool HasData(StorageId storage_id) const;
+  bool Change(StorageId storage_id, const std::function<void(Suspect&, bool is_new)>& change);
   void Divert(PartitionId partition) QUORATE_REQUIRES(mutex_);
-  void NoteReported(PartitionId number, KnownDamage damage, std::string_view reason);
-  void SetDisputed(PartitionId number, bool disputed);
+  void NoteReported(StorageId storage_id, KnownDamage damage, std::string_view reason);
+  void SetDisputed(StorageId storage_id, bool disputed);
   void ForgetDeleted();
   void HandOver();
-  std::optional<PartitionId> FindDue() const;
-  Result<bool> IsStillDamaged(PartitionId number);
-  bool Conclude(PartitionId number, const Result<bool>& damaged);
-  void AwaitCopy(PartitionId number);
+  std::optional<StorageId> FindDue() const;
+  Result<bool> IsStillDamaged(StorageId storage_id);
+  bool Conclude(StorageId storage_id, const Result<bool>& damaged);
+  void AwaitCopy(StorageId storage_id);
   void Save();
 
   const Deps deps_;
@@ -157,14 +157,13 @@ class Scrubber {
   bool save_failed_ QUORATE_GUARDED_BY(save_mutex_) = false;
 
   mutable Mutex mutex_;
-  std::map<PartitionId, Suspect> suspects_
-      QUORATE_GUARDED_BY(mutex_);                              // By the number of their data.
-  std::set<PartitionId> disputed_ QUORATE_GUARDED_BY(mutex_);  // The same.
+  std::map<StorageId, Suspect> suspects_ QUORATE_GUARDED_BY(mutex_);
+  std::set<StorageId> disputed_ QUORATE_GUARDED_BY(mutex_);
   // The same. Their relatives wait for family_scanner_.
-  std::set<PartitionId> newly_damaged_ QUORATE_GUARDED_BY(mutex_);
-  std::set<PartitionId> untraced_ QUORATE_GUARDED_BY(mutex_);  // The same. They wait for tracer_.
+  std::set<StorageId> newly_damaged_ QUORATE_GUARDED_BY(mutex_);
+  std::set<StorageId> untraced_ QUORATE_GUARDED_BY(mutex_);  // The same. They wait for tracer_.
   // The same. Their relatives, which are diverted meanwhile.
-  std::set<PartitionId> may_link_damage_ QUORATE_GUARDED_BY(mutex_);
+  std::set<StorageId> may_link_damage_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -89,59 +89,59 @@ void SetAsideReplicas::Register(RpcServer& rpc) {
 }
 
 void SetAsideReplicas::Poll() {
-  for (const auto& [number, name] : deps_.records.Unchosen()) {
-    if (reported_.insert(number).second) {
-      ReportUnchosen(number, name);
+  for (const auto& [storage_id, name] : deps_.records.Unchosen()) {
+    if (reported_.insert(storage_id).second) {
+      ReportUnchosen(storage_id, name);
     }
   }
   if (deps_.records.rejoining()) {
     return;  // The groups still count on what was set aside.
   }
   groups_.reset();
-  for (const PartitionId number : deps_.records.SetAside()) {
-    if (MayDelete(number) && Delete(number)) {
-      const bool has_moved = deps_.records.StoredAs(LocalRecords::PartitionOf(number)) == number;
+  for (const StorageId storage_id : deps_.records.SetAside()) {
+    if (MayDelete(storage_id) && Delete(storage_id)) {
+      const bool has_moved = deps_.records.StoredAs(PartitionOf(storage_id)) == storage_id;
       deps_.env.logger.Info(has_moved ? "LFS files handed over" : "damaged replica deleted",
-                            {{"partition", LocalRecords::PartitionOf(number).value}});
-      if (const auto successor = deps_.registry.Find(LocalRecords::PartitionOf(number))) {
+                            {{"partition", PartitionOf(storage_id).value}});
+      if (const auto successor = deps_.registry.Find(PartitionOf(storage_id))) {
         successor->RequestUpkeep();  // It may now erase pruned objects of packs that both had.
       }
       const MutexLock lock(mutex_);
-      kept_.erase(number);
-      discarded_.erase(number);
+      kept_.erase(storage_id);
+      discarded_.erase(storage_id);
     }
   }
 }
 
 // The record goes last, so that no data is left which nothing reports.
-Status SetAsideReplicas::Delete(PartitionId number) {
+Status SetAsideReplicas::Delete(StorageId storage_id) {
   MutexLock lock(mutex_);
-  const bool is_discarded = discarded_.contains(number);
+  const bool is_discarded = discarded_.contains(storage_id);
   lock.Unlock();
-  const std::string root = deps_.records.FindUnchosen(number) ? deps_.data.unchosen(number)
-                                                              : deps_.data.partition(number);
+  const std::string root = deps_.records.FindUnchosen(storage_id)
+                               ? deps_.data.unchosen(storage_id)
+                               : deps_.data.partition(storage_id);
   if (is_discarded) {
     if (const auto ids = ListLfsFilesOfFolder(root, deps_.env.files); ids && !ids->empty()) {
-      deps_.env.logger.Warn("discarded replica had LFS files",
-                            {{"partition", LocalRecords::PartitionOf(number).value},
-                             {"path", root},
-                             {"files", ids->size()}});
+      deps_.env.logger.Warn(
+          "discarded replica had LFS files",
+          {{"partition", PartitionOf(storage_id).value}, {"path", root}, {"files", ids->size()}});
     }
   }
-  QUORATE_TRY(deps_.repositories.DestroyData(number));
-  if (deps_.records.FindUnchosen(number)) {
-    QUORATE_TRY(deps_.env.files.RemoveAll(deps_.data.unchosen(number)));
+  QUORATE_TRY(deps_.repositories.DestroyData(storage_id));
+  if (deps_.records.FindUnchosen(storage_id)) {
+    QUORATE_TRY(deps_.env.files.RemoveAll(deps_.data.unchosen(storage_id)));
     QUORATE_TRY(deps_.env.files.Sync(deps_.data.partitions()));
   }
-  return deps_.records.DropSetAside(number);
+  return deps_.records.DropSetAside(storage_id);
 }
 
-void SetAsideReplicas::ReportUnchosen(PartitionId number, const std::string& name) {
-  const PartitionId partition = LocalRecords::PartitionOf(number);
-  const std::string root = deps_.data.unchosen(number);
+void SetAsideReplicas::ReportUnchosen(StorageId storage_id, const std::string& name) {
+  const PartitionId partition = PartitionOf(storage_id);
+  const std::string root = deps_.data.unchosen(storage_id);
   deps_.env.logger.Warn("replica set aside: a recovery did not choose it",
                         {{"repository", name}, {"partition", partition.value}, {"path", root}});
-  if (const Status made = MakeBareRepository(number, root, deps_.stores, deps_.env); !made) {
+  if (const Status made = MakeBareRepository(storage_id, root, deps_.stores, deps_.env); !made) {
     deps_.env.logger.Warn("replica set aside: Git cannot read its folder",
                           {{"path", root}, {"reason", made.error().ToString()}});
   }
@@ -154,14 +154,14 @@ void SetAsideReplicas::ReportUnchosen(PartitionId number, const std::string& nam
 
 // Deleting is safe if the repository is gone, or if the group has enough voters, all of them serve,
 // and they have every change and every LFS file of this data.
-bool SetAsideReplicas::MayDelete(PartitionId number) {
-  if (deps_.records.FindUnchosen(number)) {
+bool SetAsideReplicas::MayDelete(StorageId storage_id) {
+  if (deps_.records.FindUnchosen(storage_id)) {
     const MutexLock lock(mutex_);
-    return discarded_.contains(number);
+    return discarded_.contains(storage_id);
   }
-  const PartitionId partition = LocalRecords::PartitionOf(number);
-  const Result<log::Member> member = deps_.stores.logs->FindMember(number);
-  const bool has_moved = deps_.records.StoredAs(partition) == number;
+  const PartitionId partition = PartitionOf(storage_id);
+  const Result<log::Member> member = deps_.stores.logs->FindMember(storage_id);
+  const bool has_moved = deps_.records.StoredAs(partition) == storage_id;
   if (member ? has_moved : member.error().code() != Code::kNotFound) {
     return false;  // Repositories::Drop() has yet to remove its records, or they cannot be read.
   }
@@ -169,10 +169,10 @@ bool SetAsideReplicas::MayDelete(PartitionId number) {
     return true;
   }
   MutexLock lock(mutex_);
-  if (kept_.contains(number)) {
+  if (kept_.contains(storage_id)) {
     return false;
   }
-  const bool discarded = discarded_.contains(number);
+  const bool discarded = discarded_.contains(storage_id);
   lock.Unlock();
   const std::vector<NodeId> voters = WithoutLostVoter(FindVoters(partition));
   const auto serving =
@@ -181,35 +181,36 @@ bool SetAsideReplicas::MayDelete(PartitionId number) {
     return false;
   }
   if (!member) {  // Only its folder is left, after a move or the loss of the store.
-    return HasHandedOver(number, voters);
+    return HasHandedOver(storage_id, voters);
   }
   const auto before = consensus::ConfState::Decode(member->conf_state);
   // The group must survive a failure again, if it did before.
   return voters.size() >= (before ? std::min(before->voters.size(), kDefaultReplicas) : 1) &&
-         (discarded || HasNothingMore(number, voters.front())) && HasHandedOver(number, voters);
+         (discarded || HasNothingMore(storage_id, voters.front())) &&
+         HasHandedOver(storage_id, voters);
 }
 
-bool SetAsideReplicas::HasHandedOver(PartitionId number, const std::vector<NodeId>& voters) {
-  const Status handed = handover_.HandOver(number, voters);
+bool SetAsideReplicas::HasHandedOver(StorageId storage_id, const std::vector<NodeId>& voters) {
+  const Status handed = handover_.HandOver(storage_id, voters);
   if (!handed) {
-    deps_.env.logger.Warn("LFS files not handed over yet",
-                          {{"partition", LocalRecords::PartitionOf(number).value},
-                           {"reason", handed.error().message()}});
+    deps_.env.logger.Warn(
+        "LFS files not handed over yet",
+        {{"partition", PartitionOf(storage_id).value}, {"reason", handed.error().message()}});
   }
   return handed.has_value();
 }
 
 // Also false if `voter` cannot tell now.
-bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
-  const Result<txn::Snapshot> snapshot = txn::Snapshot::Take(number, *deps_.stores.store);
+bool SetAsideReplicas::HasNothingMore(StorageId storage_id, NodeId voter) {
+  const Result<txn::Snapshot> snapshot = txn::Snapshot::Take(storage_id, *deps_.stores.store);
   const auto events = snapshot ? ListChangesToCompare(*snapshot) : snapshot.error();
   if (!events && events.error().code() == Code::kCorruption) {
     deps_.env.logger.Fail("former replica kept: its history cannot be compared",
-                          {{"partition", LocalRecords::PartitionOf(number).value},
+                          {{"partition", PartitionOf(storage_id).value},
                            {"reason", events.error().message()},
-                           {"objects", deps_.data.partition(number) + "/objects"}});
+                           {"objects", deps_.data.partition(storage_id) + "/objects"}});
     const MutexLock lock(mutex_);
-    kept_.insert(number);
+    kept_.insert(storage_id);
   }
   if (!events) {
     return false;
@@ -218,7 +219,7 @@ bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
     return true;
   }
   proto::FindChangesRequest request;
-  request.set_partition(LocalRecords::PartitionOf(number).value);
+  request.set_partition(PartitionOf(storage_id).value);
   for (const txn::RefEvent& event : *events) {
     proto::FindChangesRequest::Change& change = *request.add_changes();
     change.set_lsn(event.lsn.value);
@@ -242,35 +243,35 @@ bool SetAsideReplicas::HasNothingMore(PartitionId number, NodeId voter) {
            {"ref", event.name},
            {"new", event.after && event.after->symref.empty() ? event.after->id.ToHex() : "none"},
            {"actor", event.actor},
-           {"objects", deps_.data.partition(number) + "/objects"}});
+           {"objects", deps_.data.partition(storage_id) + "/objects"}});
     }
   }
   const MutexLock lock(mutex_);
-  kept_.insert(number);
+  kept_.insert(storage_id);
   return false;
 }
 
-std::set<PartitionId> SetAsideReplicas::ListKeptNumbers() const {
-  std::set<PartitionId> numbers = kept_;
-  for (const auto& [number, name] : deps_.records.Unchosen()) {
-    if (!discarded_.contains(number)) {
-      numbers.insert(number);
+std::set<StorageId> SetAsideReplicas::ListKeptStorageIds() const {
+  std::set<StorageId> storage_ids = kept_;
+  for (const auto& [storage_id, name] : deps_.records.Unchosen()) {
+    if (!discarded_.contains(storage_id)) {
+      storage_ids.insert(storage_id);
     }
   }
-  return numbers;
+  return storage_ids;
 }
 
 std::size_t SetAsideReplicas::CountKept() const {
   const MutexLock lock(mutex_);
-  return ListKeptNumbers().size();
+  return ListKeptStorageIds().size();
 }
 
 std::vector<PartitionId> SetAsideReplicas::ListKept() const {
   const MutexLock lock(mutex_);
   std::vector<PartitionId> partitions;
   partitions.reserve(kept_.size());
-  for (const PartitionId number : kept_) {
-    partitions.push_back(LocalRecords::PartitionOf(number));
+  for (const StorageId storage_id : kept_) {
+    partitions.push_back(PartitionOf(storage_id));
   }
   return partitions;
 }
@@ -292,10 +293,10 @@ Result<std::size_t> SetAsideReplicas::DiscardHere() {
                                          : deps_.records.SavePlanned(partition, std::nullopt));
   }
   const MutexLock lock(mutex_);
-  const std::set<PartitionId> numbers = ListKeptNumbers();
-  discarded_.insert(numbers.begin(), numbers.end());
+  const std::set<StorageId> storage_ids = ListKeptStorageIds();
+  discarded_.insert(storage_ids.begin(), storage_ids.end());
   kept_.clear();
-  return numbers.size();
+  return storage_ids.size();
 }
 
 // None if they are not known now.
@@ -308,8 +309,8 @@ std::vector<NodeId> SetAsideReplicas::FindVoters(PartitionId partition) {
   }
   if (!groups_) {
     std::set<PartitionId> wanted;
-    for (const PartitionId number : deps_.records.SetAside()) {
-      wanted.insert(LocalRecords::PartitionOf(number));
+    for (const StorageId storage_id : deps_.records.SetAside()) {
+      wanted.insert(PartitionOf(storage_id));
     }
     groups_ = deps_.survey.AskAbout(wanted);
   }

@@ -59,12 +59,12 @@ class SetAsideReplicas {
   Result<std::size_t> Discard(NodeId node);
 
  private:
-  bool MayDelete(PartitionId number);
-  Status Delete(PartitionId number);
-  void ReportUnchosen(PartitionId number, const std::string& name);
-  bool HasHandedOver(PartitionId number, const std::vector<NodeId>& voters);
-  bool HasNothingMore(PartitionId number, NodeId voter);
-  std::set<PartitionId> ListKeptNumbers() const QUORATE_REQUIRES(mutex_);
+  bool MayDelete(StorageId storage_id);
+  Status Delete(StorageId storage_id);
+  void ReportUnchosen(StorageId storage_id, const std::string& name);
+  bool HasHandedOver(StorageId storage_id, const std::vector<NodeId>& voters);
+  bool HasNothingMore(StorageId storage_id, NodeId voter);
+  std::set<StorageId> ListKeptStorageIds() const QUORATE_REQUIRES(mutex_);
   Result<std::size_t> DiscardHere();
   std::vector<NodeId> FindVoters(PartitionId partition);
   std::vector<NodeId> WithoutLostVoter(const std::vector<NodeId>& voters) const;
@@ -77,12 +77,12 @@ class SetAsideReplicas {
                          .records = deps_.records,
                          .registry = deps_.registry,
                          .links = deps_.links}};
-  std::optional<Groups> groups_;    // Asked for once in each Poll(), if at all.
-  std::set<PartitionId> reported_;  // By ReportUnchosen().
+  std::optional<Groups> groups_;  // Asked for once in each Poll(), if at all.
+  std::set<StorageId> reported_;  // By ReportUnchosen().
 
-  mutable Mutex mutex_;  // Guards these numbers of data.
-  std::set<PartitionId> kept_ QUORATE_GUARDED_BY(mutex_);
-  std::set<PartitionId> discarded_ QUORATE_GUARDED_BY(mutex_);
+  mutable Mutex mutex_;  // Guards what follows.
+  std::set<StorageId> kept_ QUORATE_GUARDED_BY(mutex_);
+  std::set<StorageId> discarded_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -342,18 +342,18 @@ Status Repositories::UseVolumeOf(const std::string& root) {
 }
 
 void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDone done) {
+  const StorageId storage_id = records_.StoredAs(record.partition);
   if (options_.on_opening) {
-    options_.on_opening(records_.StoredAs(record.partition));
+    options_.on_opening(storage_id);
   }
-  const PartitionId number = records_.StoredAs(record.partition);
-  if (Status used = UseVolumeOf(data_.partition(number)); !used) {
+  if (Status used = UseVolumeOf(data_.partition(storage_id)); !used) {
     std::move(done)(std::move(used).error());
     return;
   }
   Partition::Open({.id = record.partition,
-                   .stored_as = number,
+                   .storage_id = storage_id,
                    .log_mode = options_.log_mode,
-                   .root = data_.partition(number),
+                   .root = data_.partition(storage_id),
                    .format = record.format,
                    .objects = options_.objects,
                    .transactions = options_.transactions,
@@ -363,7 +363,7 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
                    .byte_limits = options_.byte_limits,
                    .may_use_reserve = options_.may_use_reserve,
                    .may_quiesce = true,
-                   .installed = unsynced_.Take(number),
+                   .installed = unsynced_.Take(storage_id),
                    .links = options_.links,
                    .durable = options_.durable,
                    .on_behind = options_.on_behind,
@@ -524,9 +524,9 @@ Result<StoredRepository> Repositories::ReadStored(PartitionId id) const {
   if (!named) {
     return internal::WasDeleted();
   }
-  const PartitionId number = records_.StoredAs(id);
-  const Result<log::StoredReplica> log = stores_->logs->FindReplica(number);
-  txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(number, *stores_->store));
+  const StorageId storage_id = records_.StoredAs(id);
+  const Result<log::StoredReplica> log = stores_->logs->FindReplica(storage_id);
+  txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id, *stores_->store));
   const bool has_unapplied = log && log->last > snapshot.lsn();
   return StoredRepository{.name = named->first,
                           .partition = id,

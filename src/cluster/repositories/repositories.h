@@ -54,10 +54,10 @@ struct RepositoriesOptions {
   std::function<bool(PartitionId)> may_use_reserve{};                     // The same.
   std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
   // Called before anything of a partition is touched.
-  std::function<void(PartitionId)> on_opening{};
+  std::function<void(StorageId)> on_opening{};
   // Called before a replica is removed, perhaps with a mutex held.
   std::function<void(PartitionId)> on_leaving = [](PartitionId) {};
-  // Called before data is removed that another number has replaced. May block.
+  // Called before data is removed that a copy has replaced. May block.
   std::function<void()> on_replaced = [] {};
 
   // The cluster. Without links the node stands alone.
@@ -149,8 +149,8 @@ class Repositories {
   // Answers a call with `error`, as if it had been made.
   void Refuse(FindDone done, Error error);
 
-  // Removes everything that is stored under a partition's number (LocalRecords). Idempotent. Blocks.
-  Status DestroyData(PartitionId number);
+  // Removes everything that is stored under `storage_id`. Idempotent. Blocks.
+  Status DestroyData(StorageId storage_id);
 
   // Closes repositories without users that were last requested before `before`
   // (Clock::Monotonic()). Removes those that were released unchanged while they had other users.
@@ -258,8 +258,8 @@ class Repositories {
   void StartDeleting(PartitionId id, std::shared_ptr<Partition> partition, Callback<Status> done);
   void FinishDeleting(PartitionId id, std::shared_ptr<Partition> partition, Callback<Status> done);
   void OpenPartition(const CatalogRecord& record, Partition::OpenDone done);
-  Status DestroyRecords(PartitionId number);
-  Status DestroyRemovedReplica(PartitionId number);
+  Status DestroyRecords(StorageId storage_id);
+  Status DestroyRemovedReplica(StorageId storage_id);
   Status UseVolumeOf(const std::string& root);
   bool HasWholeLog(PartitionId partition) const;
 

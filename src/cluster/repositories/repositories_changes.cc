@@ -502,42 +502,43 @@ void Repositories::FinishDeleting(PartitionId id, std::shared_ptr<Partition> par
 }
 
 // Blocks. Idempotent.
-Status Repositories::DestroyData(PartitionId number) {
-  QUORATE_TRY(DestroyRecords(number));
+Status Repositories::DestroyData(StorageId storage_id) {
+  QUORATE_TRY(DestroyRecords(storage_id));
   QUORATE_FAULT("cluster.delete_after_destroy");
-  return data_.RemovePartition(number);
+  return data_.RemovePartition(storage_id);
 }
 
 // Its successor may lack an LFS file that only this one has. SetAsideReplicas finds that out, and removes the folder.
-Status Repositories::DestroyRemovedReplica(PartitionId number) {
-  const Result<std::vector<std::string>> lfs = env_.files.List(data_.partition(number) + "/lfs");
+Status Repositories::DestroyRemovedReplica(StorageId storage_id) {
+  const Result<std::vector<std::string>> lfs =
+      env_.files.List(data_.partition(storage_id) + "/lfs");
   if (!lfs && lfs.error().code() == Code::kNotFound) {
-    return DestroyData(number);
+    return DestroyData(storage_id);
   }
-  QUORATE_TRY(records_.SaveSetAside(number));
-  return DestroyRecords(number);
+  QUORATE_TRY(records_.SaveSetAside(storage_id));
+  return DestroyRecords(storage_id);
 }
 
 bool Repositories::IsHandingOver(PartitionId partition) const {
   return std::ranges::count(records_.SetAside(), records_.StoredAs(partition)) > 0;
 }
 
-Status Repositories::DestroyRecords(PartitionId number) {
-  unsynced_.Take(number);
-  if (const PartitionId id = LocalRecords::PartitionOf(number); records_.StoredAs(id) == number) {
+Status Repositories::DestroyRecords(StorageId storage_id) {
+  unsynced_.Take(storage_id);
+  if (const PartitionId id = PartitionOf(storage_id); records_.StoredAs(id) == storage_id) {
     QUORATE_TRY(records_.SaveSize(id, 0));
   } else {
     options_
         .on_replaced();  // A store from before the switch would take the only folder for a leftover.
   }
-  QUORATE_TRY(records_.SaveFence(number, std::nullopt));
-  Status destroyed = stores_->logs->Destroy(number);
+  QUORATE_TRY(records_.SaveFence(storage_id, std::nullopt));
+  Status destroyed = stores_->logs->Destroy(storage_id);
   if (!destroyed && destroyed.error().code() != Code::kNotFound) {  // It was never bootstrapped.
     return destroyed;
   }
   kv::WriteBatch state;
-  txn::EraseState(number, state);
-  InventoryRecord::Erase(number, state);
+  txn::EraseState(storage_id, state);
+  InventoryRecord::Erase(storage_id, state);
   return stores_->store->Write(std::move(state), {});
 }
 
@@ -547,12 +548,12 @@ void Repositories::Drop(PartitionId partition, std::optional<ReplicaId> only) {
     return;  // The next start does it.
   }
   const auto destroy_data = [this, partition, only] {
-    const PartitionId number = records_.StoredAs(partition);
-    const Result<log::Member> stored = stores_->logs->FindMember(number);
+    const StorageId storage_id = records_.StoredAs(partition);
+    const Result<log::Member> stored = stores_->logs->FindMember(storage_id);
     if (only && (!stored || stored->identity.replica != *only)) {
       return;  // Another replica has taken its place meanwhile.
     }
-    if (const Status destroyed = only ? DestroyRemovedReplica(number) : DestroyData(number);
+    if (const Status destroyed = only ? DestroyRemovedReplica(storage_id) : DestroyData(storage_id);
         !destroyed) {
       env_.logger.Warn("data of a deleted repository left behind",
                        {{"partition", partition.value}, {"reason", destroyed.error().ToString()}});

@@ -160,7 +160,8 @@ class World {
     QUORATE_CHECK(node == nullptr);
     const auto store =
         QUORATE_TRY(kv::RocksDbStore::Open(options.data_directory + "/db", {}, logger));
-    return log::LogStore(*store, log.NewStrand(), {}, logger, metrics).Destroy(partition);
+    return log::LogStore(*store, log.NewStrand(), {}, logger, metrics)
+        .Destroy(FirstStorageId(partition));
   }
 
   // As if another node had said that the data is an old copy.

@@ -13,9 +13,9 @@ constexpr std::size_t kStateSizesBytes = 8;
 
 }  // namespace
 
-StateFile::StateFile(const kv::Reader& view, PartitionId stored_as) : view_(view) {
-  AppendBigEndian64(prefix_, stored_as.value);
-  AppendBigEndian64(end_, stored_as.Next().value);
+StateFile::StateFile(const kv::Reader& view, StorageId storage_id) : view_(view) {
+  AppendBigEndian64(prefix_, storage_id.value);
+  AppendBigEndian64(end_, storage_id.Next().value);
   marks_.emplace(0, prefix_);
 }
 

@@ -24,7 +24,7 @@ inline constexpr std::string_view kStateFile = "state";
 class StateFile {
  public:
   // `view` does not change, and outlives it.
-  StateFile(const kv::Reader& view, PartitionId stored_as);
+  StateFile(const kv::Reader& view, StorageId storage_id);
 
   // Returns fewer than `length` bytes only at the end. Blocks.
   Result<std::string> Read(std::uint64_t offset, std::uint64_t length);

@@ -31,9 +31,9 @@ TEST_F(StateFileTest, HasTheRecordsOfOnePartitionInPinnedBytes) {
   Put(4, "before", "x");
   Put(5, "k", "vv");
   Put(6, "", "after");
-  EXPECT_EQ(StateFile(store_, PartitionId{5}).Read(0, 100).value(),
+  EXPECT_EQ(StateFile(store_, StorageId{5}).Read(0, 100).value(),
             PinnedBytes("00000001 00000002 'kvv'"));
-  EXPECT_EQ(StateFile(store_, PartitionId{7}).Read(0, 100).value(), "");
+  EXPECT_EQ(StateFile(store_, StorageId{7}).Read(0, 100).value(), "");
 }
 
 TEST_F(StateFileTest, PiecesMayBeReadInAnyOrderAndSplitRecords) {
@@ -44,8 +44,8 @@ TEST_F(StateFileTest, PiecesMayBeReadInAnyOrderAndSplitRecords) {
     records.emplace_back(std::to_string(i), std::string(factor * prng.Below(99), 'v'));
     Put(5, records.back().first, records.back().second);
   }
-  const std::string whole = StateFile(store_, PartitionId{5}).Read(0, 1 << 20).value();
-  StateFile file(store_, PartitionId{5});
+  const std::string whole = StateFile(store_, StorageId{5}).Read(0, 1 << 20).value();
+  StateFile file(store_, StorageId{5});
   for (int i = 0; i < 500; ++i) {
     const std::size_t offset = prng.Below(whole.size() + 200);
     const std::size_t length = prng.Below(100);

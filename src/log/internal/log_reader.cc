@@ -15,10 +15,9 @@ using kv::Family;
 
 // Decodes the record of one kind with `decode`. Returns nullopt if there is none.
 template <class T>
-Result<std::optional<T>> FindRecord(const kv::Reader& reader, PartitionId partition,
-                                    RecordKind kind,
+Result<std::optional<T>> FindRecord(const kv::Reader& reader, StorageId storage_id, RecordKind kind,
                                     Result<T> (*decode)(std::string_view, std::string_view)) {
-  const std::string key = RecordKey(partition, kind);
+  const std::string key = RecordKey(storage_id, kind);
   const std::optional<std::string> value = QUORATE_TRY(reader.Get(Family::kRaft, key));
   if (!value) {
     return std::optional<T>();
@@ -29,27 +28,29 @@ Result<std::optional<T>> FindRecord(const kv::Reader& reader, PartitionId partit
 
 // A record without which the partition's log makes no sense.
 template <class T>
-Result<T> ReadRecord(const kv::Reader& reader, PartitionId partition, RecordKind kind,
+Result<T> ReadRecord(const kv::Reader& reader, StorageId storage_id, RecordKind kind,
                      Result<T> (*decode)(std::string_view, std::string_view)) {
-  std::optional<T> record = QUORATE_TRY(FindRecord<T>(reader, partition, kind, decode));
+  std::optional<T> record = QUORATE_TRY(FindRecord<T>(reader, storage_id, kind, decode));
   if (!record) {
-    return Error(Code::kCorruption, fmt::format("partition {}: record '{}' is missing",
-                                                partition.value, static_cast<char>(kind)));
+    return Error(Code::kCorruption,
+                 fmt::format("partition {}: record '{}' is missing", PartitionOf(storage_id).value,
+                             static_cast<char>(kind)));
   }
   return *std::move(record);
 }
 
-Error Contradiction(PartitionId partition, std::string_view what, Lsn lsn, Lsn other) {
-  return Error(Code::kCorruption, fmt::format("partition {}: {}: {} and {}", partition.value, what,
-                                              lsn.value, other.value));
+Error Contradiction(StorageId storage_id, std::string_view what, Lsn lsn, Lsn other) {
+  return Error(Code::kCorruption,
+               fmt::format("partition {}: {}: {} and {}", PartitionOf(storage_id).value, what,
+                           lsn.value, other.value));
 }
 
 // Returns the position of the entry at `lsn`, the last one that the state machine does not need. If
 // the entry is damaged, the term comes from the applied position. The term is 0 if the state
 // machine has applied later entries, which then provide it.
-Result<Position> FindSettled(const kv::Reader& reader, PartitionId partition, Lsn lsn,
+Result<Position> FindSettled(const kv::Reader& reader, StorageId storage_id, Lsn lsn,
                              Position applied) {
-  const std::string key = EntryKey(partition, lsn);
+  const std::string key = EntryKey(storage_id, lsn);
   const Position remembered{.lsn = lsn, .term = lsn == applied.lsn ? applied.term : Term{}};
   const Result<std::optional<std::string>> value = reader.Get(Family::kLog, key);
   if (!value) {
@@ -57,24 +58,24 @@ Result<Position> FindSettled(const kv::Reader& reader, PartitionId partition, Ls
   }
   if (!*value) {
     return Error(Code::kCorruption, fmt::format("partition {}: entry {} was applied and is missing",
-                                                partition.value, lsn.value));
+                                                PartitionOf(storage_id).value, lsn.value));
   }
   const Result<consensus::Entry> entry = DecodeEntry(key, **value);
   return entry ? entry->position() : remembered;
 }
 
 // Reads and checks every entry after `last`, and returns the position of the newest one.
-Result<Position> CheckEntries(const kv::Reader& reader, PartitionId partition, Position last,
+Result<Position> CheckEntries(const kv::Reader& reader, StorageId storage_id, Position last,
                               const LogStore::EntryVisitor& visit) {
-  const auto it = reader.NewIterator(Family::kLog, EntryKey(partition, last.lsn.Next()),
-                                     EntryKeyEnd(partition));
+  const auto it = reader.NewIterator(Family::kLog, EntryKey(storage_id, last.lsn.Next()),
+                                     EntryKeyEnd(storage_id));
   for (; it->Valid(); it->Next()) {
     const consensus::Entry entry = QUORATE_TRY(DecodeEntry(it->key(), it->value()));
     if (entry.lsn != last.lsn.Next()) {
-      return Contradiction(partition, "gap in the log between", last.lsn, entry.lsn);
+      return Contradiction(storage_id, "gap in the log between", last.lsn, entry.lsn);
     }
     if (entry.term < last.term) {
-      return Contradiction(partition, "terms fall between entries", last.lsn, entry.lsn);
+      return Contradiction(storage_id, "terms fall between entries", last.lsn, entry.lsn);
     }
     last = entry.position();
     if (visit) {
@@ -86,8 +87,8 @@ Result<Position> CheckEntries(const kv::Reader& reader, PartitionId partition, P
 }
 
 // Also true if the store is damaged there, because the damaged data may be an entry.
-Result<bool> MayHaveEntry(const kv::Reader& reader, PartitionId partition, Lsn lsn) {
-  const auto value = reader.Get(Family::kLog, EntryKey(partition, lsn));
+Result<bool> MayHaveEntry(const kv::Reader& reader, StorageId storage_id, Lsn lsn) {
+  const auto value = reader.Get(Family::kLog, EntryKey(storage_id, lsn));
   if (!value && value.error().code() != Code::kCorruption) {
     return value.error();
   }
@@ -96,69 +97,70 @@ Result<bool> MayHaveEntry(const kv::Reader& reader, PartitionId partition, Lsn l
 
 }  // namespace
 
-Result<std::optional<Position>> FindTruncated(const kv::Reader& reader, PartitionId partition) {
-  return FindRecord<Position>(reader, partition, RecordKind::kTruncated, DecodeTruncated);
+Result<std::optional<Position>> FindTruncated(const kv::Reader& reader, StorageId storage_id) {
+  return FindRecord<Position>(reader, storage_id, RecordKind::kTruncated, DecodeTruncated);
 }
 
-Result<std::optional<Tail>> FindTail(const kv::Reader& reader, PartitionId partition) {
-  const std::optional<Position> truncated = QUORATE_TRY(FindTruncated(reader, partition));
+Result<std::optional<Tail>> FindTail(const kv::Reader& reader, StorageId storage_id) {
+  const std::optional<Position> truncated = QUORATE_TRY(FindTruncated(reader, storage_id));
   if (!truncated) {
     return std::optional<Tail>();
   }
   Lsn present = truncated->lsn;  // An existing entry, or the truncated position.
   std::uint64_t step = 1;
-  while (QUORATE_TRY(MayHaveEntry(reader, partition, Lsn{present.value + step}))) {
+  while (QUORATE_TRY(MayHaveEntry(reader, storage_id, Lsn{present.value + step}))) {
     present.value += step;
     step *= 2;
   }
   Lsn absent{present.value + step};
   while (absent.value - present.value > 1) {
     const Lsn middle{present.value + (absent.value - present.value) / 2};
-    const bool found = QUORATE_TRY(MayHaveEntry(reader, partition, middle));
+    const bool found = QUORATE_TRY(MayHaveEntry(reader, storage_id, middle));
     (found ? present : absent) = middle;
   }
   return std::optional(Tail{.truncated = truncated->lsn, .last = present});
 }
 
-Result<Member> LoadMember(const kv::Reader& reader, PartitionId partition) {
+Result<Member> LoadMember(const kv::Reader& reader, StorageId storage_id) {
   const std::optional<Identity> identity =
-      QUORATE_TRY(FindRecord<Identity>(reader, partition, RecordKind::kIdentity, DecodeIdentity));
+      QUORATE_TRY(FindRecord<Identity>(reader, storage_id, RecordKind::kIdentity, DecodeIdentity));
   if (!identity) {
-    return Error(Code::kNotFound, fmt::format("partition {} has no replica here", partition.value));
+    return Error(Code::kNotFound,
+                 fmt::format("partition {} has no replica here", PartitionOf(storage_id).value));
   }
   ConfStateRecord conf = QUORATE_TRY(
-      ReadRecord<ConfStateRecord>(reader, partition, RecordKind::kConfState, DecodeConfState));
+      ReadRecord<ConfStateRecord>(reader, storage_id, RecordKind::kConfState, DecodeConfState));
   return Member{
       .identity = *identity, .conf_state = std::move(conf.conf_state), .conf_state_lsn = conf.lsn};
 }
 
-Result<StoredLog> LoadStoredLog(const kv::Reader& reader, PartitionId partition,
+Result<StoredLog> LoadStoredLog(const kv::Reader& reader, StorageId storage_id,
                                 const SettledState& state, const LogStore::EntryVisitor& visit) {
   StoredLog stored;
-  static_cast<Member&>(stored) = QUORATE_TRY(LoadMember(reader, partition));
-  stored.hard_state = QUORATE_TRY(
-      ReadRecord<consensus::HardState>(reader, partition, RecordKind::kHardState, DecodeHardState));
-  stored.truncated =
-      QUORATE_TRY(ReadRecord<Position>(reader, partition, RecordKind::kTruncated, DecodeTruncated));
+  static_cast<Member&>(stored) = QUORATE_TRY(LoadMember(reader, storage_id));
+  stored.hard_state = QUORATE_TRY(ReadRecord<consensus::HardState>(
+      reader, storage_id, RecordKind::kHardState, DecodeHardState));
+  stored.truncated = QUORATE_TRY(
+      ReadRecord<Position>(reader, storage_id, RecordKind::kTruncated, DecodeTruncated));
 
   Position last = stored.truncated;
   if (const Lsn settled = std::min(state.applied.lsn, state.durable); settled > last.lsn) {
-    last = QUORATE_TRY(FindSettled(reader, partition, settled, state.applied));
+    last = QUORATE_TRY(FindSettled(reader, storage_id, settled, state.applied));
     stored.settled = settled;
   }
-  last = QUORATE_TRY(CheckEntries(reader, partition, last, visit));
+  last = QUORATE_TRY(CheckEntries(reader, storage_id, last, visit));
   stored.last = last.lsn;
   stored.last_term = last.term;
   if (stored.hard_state.commit > last.lsn) {
-    return Contradiction(partition, "committed beyond the last entry", stored.hard_state.commit,
+    return Contradiction(storage_id, "committed beyond the last entry", stored.hard_state.commit,
                          last.lsn);
   }
   if (stored.hard_state.term < last.term) {
-    return Contradiction(partition, "current term below the last entry's",
+    return Contradiction(storage_id, "current term below the last entry's",
                          Lsn{stored.hard_state.term.value}, Lsn{last.term.value});
   }
   if (stored.conf_state_lsn > last.lsn) {
-    return Contradiction(partition, "configuration from beyond the last entry",
+    return Contradiction(storage_id, "configuration from beyond the last entry",
                          stored.conf_state_lsn, last.lsn);
   }
   return stored;

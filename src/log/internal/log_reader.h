@@ -19,15 +19,15 @@ struct Tail {
 
 // Returns nullopt if the partition has no log here. Finds the end with O(log n) reads and relies on
 // a log without gaps.
-Result<std::optional<Tail>> FindTail(const kv::Reader& reader, PartitionId partition);
+Result<std::optional<Tail>> FindTail(const kv::Reader& reader, StorageId storage_id);
 
 // As LogStore::Load() and FindMember(). REQUIRES: `reader` is a snapshot, or nothing is written
 // during the call.
-Result<StoredLog> LoadStoredLog(const kv::Reader& reader, PartitionId partition,
+Result<StoredLog> LoadStoredLog(const kv::Reader& reader, StorageId storage_id,
                                 const SettledState& state, const LogStore::EntryVisitor& visit);
-Result<Member> LoadMember(const kv::Reader& reader, PartitionId partition);
+Result<Member> LoadMember(const kv::Reader& reader, StorageId storage_id);
 
 // Returns nullopt if there is no such record.
-Result<std::optional<Position>> FindTruncated(const kv::Reader& reader, PartitionId partition);
+Result<std::optional<Position>> FindTruncated(const kv::Reader& reader, StorageId storage_id);
 
 }  // namespace quorate::log::internal

@@ -23,14 +23,14 @@ using kv::Family;
 constexpr std::uint64_t kDeletedOneByOneMax = 64;
 
 // The entries in (after, upto].
-void DeleteEntries(PartitionId partition, Lsn after, Lsn upto, kv::WriteBatch& batch) {
+void DeleteEntries(StorageId storage_id, Lsn after, Lsn upto, kv::WriteBatch& batch) {
   if (upto.value - after.value > kDeletedOneByOneMax) {
-    batch.DeleteRange(Family::kLog, EntryKey(partition, after.Next()),
-                      EntryKey(partition, upto.Next()));
+    batch.DeleteRange(Family::kLog, EntryKey(storage_id, after.Next()),
+                      EntryKey(storage_id, upto.Next()));
     return;
   }
   for (Lsn lsn = after.Next(); lsn <= upto; lsn = lsn.Next()) {
-    batch.Delete(Family::kLog, EntryKey(partition, lsn));
+    batch.Delete(Family::kLog, EntryKey(storage_id, lsn));
   }
 }
 
@@ -39,8 +39,8 @@ const std::vector<double>& RequestBounds() {
   return bounds;
 }
 
-void PutTruncated(PartitionId partition, Position truncated, kv::WriteBatch& batch) {
-  std::string key = internal::RecordKey(partition, internal::RecordKind::kTruncated);
+void PutTruncated(StorageId storage_id, Position truncated, kv::WriteBatch& batch) {
+  std::string key = internal::RecordKey(storage_id, internal::RecordKind::kTruncated);
   std::string value = internal::EncodeTruncated(key, truncated);
   batch.Put(Family::kRaft, std::move(key), std::move(value));
 }
@@ -144,27 +144,27 @@ Status LogStore::Writer::WriteItems(std::vector<Item>& items) {
 }
 
 Status LogStore::Writer::AddItem(Item& item, kv::WriteBatch& batch) {
-  internal::Tail* const tail = QUORATE_TRY(FindTail(item.partition));
+  internal::Tail* const tail = QUORATE_TRY(FindTail(item.storage_id));
   if (tail == nullptr) {
     // The request arrived after Destroy(), so there is no log to append to and no replica to
     // notify.
     logger_.Warn("log request for a partition that is not here",
-                 {{"partition", item.partition.value}});
+                 {{"partition", PartitionOf(item.storage_id).value}});
     item.strand = nullptr;
     return Ok();
   }
   if (item.reset) {
     if (tail->last > tail->truncated) {
-      batch.DeleteRange(Family::kLog, EntryKey(item.partition, tail->truncated.Next()),
-                        EntryKeyEnd(item.partition));
+      batch.DeleteRange(Family::kLog, EntryKey(item.storage_id, tail->truncated.Next()),
+                        EntryKeyEnd(item.storage_id));
     }
-    PutTruncated(item.partition, *item.reset, batch);
+    PutTruncated(item.storage_id, *item.reset, batch);
     *tail = {.truncated = item.reset->lsn, .last = item.reset->lsn};
   }
   if (item.truncate && item.truncate->lsn > tail->truncated) {
     QUORATE_CHECK(item.truncate->lsn <= tail->last);
-    DeleteEntries(item.partition, tail->truncated, item.truncate->lsn, batch);
-    PutTruncated(item.partition, *item.truncate, batch);
+    DeleteEntries(item.storage_id, tail->truncated, item.truncate->lsn, batch);
+    PutTruncated(item.storage_id, *item.truncate, batch);
     tail->truncated = item.truncate->lsn;
   }
   AddEntries(item, *tail, batch);
@@ -181,25 +181,25 @@ void LogStore::Writer::AddEntries(Item& item, internal::Tail& tail, kv::WriteBat
   QUORATE_CHECK(first > tail.truncated);
   QUORATE_CHECK(first <= tail.last.Next());
   if (first <= tail.last) {
-    batch.DeleteRange(Family::kLog, EntryKey(item.partition, first),
-                      EntryKey(item.partition, tail.last.Next()));
+    batch.DeleteRange(Family::kLog, EntryKey(item.storage_id, first),
+                      EntryKey(item.storage_id, tail.last.Next()));
   }
   tail.last = last;
 }
 
-Result<internal::Tail*> LogStore::Writer::FindTail(PartitionId partition) {
-  const auto known = tails_.find(partition);
+Result<internal::Tail*> LogStore::Writer::FindTail(StorageId storage_id) {
+  const auto known = tails_.find(storage_id);
   if (known != tails_.end()) {
     return &known->second;
   }
-  const std::optional<internal::Tail> stored = QUORATE_TRY(internal::FindTail(store_, partition));
+  const std::optional<internal::Tail> stored = QUORATE_TRY(internal::FindTail(store_, storage_id));
   if (!stored) {
     return static_cast<internal::Tail*>(nullptr);
   }
-  return &tails_.emplace(partition, *stored).first->second;
+  return &tails_.emplace(storage_id, *stored).first->second;
 }
 
-Status LogStore::Writer::WriteNow(PartitionId partition, kv::WriteBatch batch, bool drop_queued) {
+Status LogStore::Writer::WriteNow(StorageId storage_id, kv::WriteBatch batch, bool drop_queued) {
   std::vector<Item> dropped;  // Their callbacks are destroyed outside the locks.
   Status written;
   {
@@ -211,11 +211,11 @@ Status LogStore::Writer::WriteNow(PartitionId partition, kv::WriteBatch batch, b
       const MutexLock lock(mutex_);
       const auto others = std::stable_partition(
           queue_.begin(), queue_.end(),
-          [partition](const Item& item) { return item.partition != partition; });
+          [storage_id](const Item& item) { return item.storage_id != storage_id; });
       dropped.assign(std::make_move_iterator(others), std::make_move_iterator(queue_.end()));
       queue_.erase(others, queue_.end());
     }
-    tails_.erase(partition);
+    tails_.erase(storage_id);
     written = WriteToStore(std::move(batch), true);
     stopped_ = !written.has_value();
   }

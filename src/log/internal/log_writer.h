@@ -25,7 +25,7 @@ class LogStore::Writer : public std::enable_shared_from_this<LogStore::Writer> {
  public:
   // One request, already encoded. Its steps take effect in the order of the fields.
   struct Item {
-    PartitionId partition;
+    StorageId storage_id;
     std::optional<Position> reset{};               // Drop all entries; the log is empty here.
     std::optional<Position> truncate{};            // Drop the entries up to here.
     std::optional<std::pair<Lsn, Lsn>> entries{};  // First and last of those in `changes`.
@@ -42,7 +42,7 @@ class LogStore::Writer : public std::enable_shared_from_this<LogStore::Writer> {
 
   // Writes immediately, synced, ahead of the queue, and forgets the cached state of the partition.
   // With `drop_queued` it also drops the partition's queued requests. Blocks.
-  Status WriteNow(PartitionId partition, kv::WriteBatch batch, bool drop_queued);
+  Status WriteNow(StorageId storage_id, kv::WriteBatch batch, bool drop_queued);
 
   void JoinSyncs(std::function<void(kv::WriteBatch&)> add);
 
@@ -58,7 +58,7 @@ class LogStore::Writer : public std::enable_shared_from_this<LogStore::Writer> {
   Status WriteItems(std::vector<Item>& items);
   Status AddItem(Item& item, kv::WriteBatch& batch);
   static void AddEntries(Item& item, internal::Tail& tail, kv::WriteBatch& batch);
-  Result<internal::Tail*> FindTail(PartitionId partition);
+  Result<internal::Tail*> FindTail(StorageId storage_id);
   Status WriteToStore(kv::WriteBatch batch, bool sync);
   void Fail(const Error& error);
 
@@ -76,8 +76,8 @@ class LogStore::Writer : public std::enable_shared_from_this<LogStore::Writer> {
 
   // Held from the choice of a batch until it is in the store. Before mutex_.
   Mutex write_mutex_;
-  absl::flat_hash_map<PartitionId, internal::Tail> tails_;  // Under write_mutex_.
-  std::function<void(kv::WriteBatch&)> joins_syncs_;        // Under write_mutex_.
+  absl::flat_hash_map<StorageId, internal::Tail> tails_;  // Under write_mutex_.
+  std::function<void(kv::WriteBatch&)> joins_syncs_;      // Under write_mutex_.
   std::atomic<bool> stopped_{false};  // Closed or failed. Set under write_mutex_.
 
   Mutex mutex_;

@@ -71,16 +71,16 @@ std::uint64_t NumberAt(std::string_view body, std::size_t index) {
 
 }  // namespace
 
-std::string EntryKey(PartitionId partition, Lsn lsn) {
+std::string EntryKey(StorageId storage_id, Lsn lsn) {
   std::string key;
   key.reserve(kEntryKeyBytes);
-  AppendBigEndian64(key, partition.value);
+  AppendBigEndian64(key, storage_id.value);
   AppendBigEndian64(key, lsn.value);
   return key;
 }
 
-std::string EntryKeyEnd(PartitionId partition) {
-  return EntryKey(partition.Next(), Lsn{0});
+std::string EntryKeyEnd(StorageId storage_id) {
+  return EntryKey(storage_id.Next(), Lsn{0});
 }
 
 Lsn LsnOfEntryKey(std::string_view key) {
@@ -121,17 +121,17 @@ std::string_view PeekEntryData(std::string_view value) {
                                 : value.substr(kBefore, value.size() - kAround);
 }
 
-std::string RecordKey(PartitionId partition, RecordKind kind) {
+std::string RecordKey(StorageId storage_id, RecordKind kind) {
   std::string key;
   key.reserve(kRecordKeyBytes);
-  AppendBigEndian64(key, partition.value);
+  AppendBigEndian64(key, storage_id.value);
   key.push_back(static_cast<char>(kind));
   return key;
 }
 
-std::string RecordKeyEnd(PartitionId partition) {
+std::string RecordKeyEnd(StorageId storage_id) {
   std::string key;
-  AppendBigEndian64(key, partition.value + 1);
+  AppendBigEndian64(key, storage_id.value + 1);
   return key;
 }
 
@@ -139,7 +139,7 @@ Result<ParsedRecordKey> ParseRecordKey(std::string_view key) {
   if (key.size() != kRecordKeyBytes) {
     return Damaged(key, "not the key of a Raft record");
   }
-  return ParsedRecordKey{.partition = PartitionId{ReadBigEndian64(key)}, .kind = key.back()};
+  return ParsedRecordKey{.storage_id = StorageId{ReadBigEndian64(key)}, .kind = key.back()};
 }
 
 std::string EncodeIdentity(std::string_view key, const Identity& identity) {

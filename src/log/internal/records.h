@@ -17,9 +17,9 @@
 namespace quorate::log::internal {
 
 // Family kLog. Keys sort by partition, then by LSN.
-std::string EntryKey(PartitionId partition, Lsn lsn);
+std::string EntryKey(StorageId storage_id, Lsn lsn);
 // After every entry of the partition.
-std::string EntryKeyEnd(PartitionId partition);
+std::string EntryKeyEnd(StorageId storage_id);
 // REQUIRES: `key` begins with an EntryKey's 16 bytes.
 Lsn LsnOfEntryKey(std::string_view key);
 
@@ -37,11 +37,11 @@ enum class RecordKind : char {
   kTombstone = 'X',  // The replica was destroyed.
 };
 
-std::string RecordKey(PartitionId partition, RecordKind kind);
-std::string RecordKeyEnd(PartitionId partition);
+std::string RecordKey(StorageId storage_id, RecordKind kind);
+std::string RecordKeyEnd(StorageId storage_id);
 
 struct ParsedRecordKey {
-  PartitionId partition;
+  StorageId storage_id;
   char kind;
 };
 Result<ParsedRecordKey> ParseRecordKey(std::string_view key);

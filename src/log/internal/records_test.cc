@@ -9,7 +9,7 @@
 namespace quorate::log::internal {
 namespace {
 
-constexpr PartitionId kOwner{7};
+constexpr StorageId kOwner{7};
 
 // The bytes of docs/formats/log.md. If this fails, stores in the field become unreadable.
 TEST(RecordsTest, BytesAreTheDocumentedOnes) {

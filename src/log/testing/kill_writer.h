@@ -9,8 +9,8 @@ namespace quorate::log {
 
 inline constexpr std::uint64_t kKillPartitions = 4;
 
-inline std::string KillPayload(PartitionId partition, Lsn lsn) {
-  return std::string(1 + (partition.value * 31 + lsn.value * 7) % 3000,
+inline std::string KillPayload(StorageId storage_id, Lsn lsn) {
+  return std::string(1 + (storage_id.value * 31 + lsn.value * 7) % 3000,
                      static_cast<char>('a' + lsn.value % 26));
 }
 

@@ -22,15 +22,15 @@ namespace {
 // Keeps kInFlight requests of one partition under way.
 class Appender {
  public:
-  Appender(PartitionId partition, LogStore& store, std::unique_ptr<env::Strand> strand)
-      : partition_(partition), store_(store), strand_(std::move(strand)) {}
+  Appender(StorageId storage_id, LogStore& store, std::unique_ptr<env::Strand> strand)
+      : storage_id_(storage_id), store_(store), strand_(std::move(strand)) {}
 
   void Start() {
-    const Result<StoredLog> stored = store_.Load(partition_);
+    const Result<StoredLog> stored = store_.Load(storage_id_);
     if (stored) {
       last_ = stored->last;
     } else {
-      store_.Bootstrap(partition_, {.replica = ReplicaId{1}}, "").value();
+      store_.Bootstrap(storage_id_, {.replica = ReplicaId{1}}, "").value();
       last_ = kBootstrapPosition.lsn;
     }
     strand_->Post([this] {
@@ -47,11 +47,11 @@ class Appender {
     last_ = last_.Next();
     const Lsn lsn = last_;
     store_.Persist(
-        {.partition = partition_,
-         .entries = {{.lsn = lsn, .term = Term{1}, .data = KillPayload(partition_, lsn)}}},
+        {.storage_id = storage_id_,
+         .entries = {{.lsn = lsn, .term = Term{1}, .data = KillPayload(storage_id_, lsn)}}},
         *strand_, [this, lsn] {
           const std::string line =
-              std::to_string(partition_.value) + " " + std::to_string(lsn.value) + "\n";
+              std::to_string(storage_id_.value) + " " + std::to_string(lsn.value) + "\n";
           if (::write(STDOUT_FILENO, line.data(), line.size()) < 0) {
             std::perror("write");
           }
@@ -59,7 +59,7 @@ class Appender {
         });
   }
 
-  const PartitionId partition_;
+  const StorageId storage_id_;
   LogStore& store_;
   const std::unique_ptr<env::Strand> strand_;
   Lsn last_;
@@ -74,7 +74,7 @@ int Run(const std::string& folder) {
   LogStore store(*disk, storage.NewStrand(), {}, logger, metrics);
   std::vector<std::unique_ptr<Appender>> appenders;
   for (std::uint64_t i = 1; i <= kKillPartitions; ++i) {
-    appenders.push_back(std::make_unique<Appender>(PartitionId{i}, store, core.NewStrand()));
+    appenders.push_back(std::make_unique<Appender>(StorageId{i}, store, core.NewStrand()));
     appenders.back()->Start();
   }
   std::latch(1).wait();  // Until killed.

@@ -27,8 +27,8 @@ Error Gone(Lsn lsn) {
 
 }  // namespace
 
-LogView::LogView(PartitionId partition, log::LogStore& store)
-    : partition_(partition), store_(store) {
+LogView::LogView(StorageId storage_id, log::LogStore& store)
+    : storage_id_(storage_id), store_(store) {
 }
 
 void LogView::Open(const log::StoredLog& stored, consensus::HardState hard_state,
@@ -112,7 +112,7 @@ Status LogView::Entries(Lsn low, Lsn high, std::uint64_t bytes_max, consensus::E
   while (next < stored_end) {
     const std::vector<consensus::Entry> page = QUORATE_TRY(ReadStore(next, [&] {
       const std::uint64_t space = bytes_max - std::min(bytes, bytes_max);
-      return store_.Read(partition_, next, stored_end, static_cast<std::size_t>(space));
+      return store_.Read(storage_id_, next, stored_end, static_cast<std::size_t>(space));
     }));
     for (const consensus::Entry& entry : page) {
       if (!push(entry)) {
@@ -142,7 +142,7 @@ Result<Term> LogView::TermAt(Lsn lsn) {
   if (const std::optional<Term> term = cache_.FindTerm(lsn)) {
     return *term;
   }
-  return ReadStore(lsn, [&] { return store_.TermAt(partition_, lsn); });
+  return ReadStore(lsn, [&] { return store_.TermAt(storage_id_, lsn); });
 }
 
 Result<Lsn> LogView::FirstIndex() {

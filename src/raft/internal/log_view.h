@@ -27,7 +27,7 @@ namespace quorate::raft::internal {
 class LogView final : public consensus::Storage {
  public:
   // `store` outlives it.
-  LogView(PartitionId partition, log::LogStore& store);
+  LogView(StorageId storage_id, log::LogStore& store);
 
   // Takes over what the store has. `hard_state` and `conf_state` are what the engine begins with.
   void Open(const log::StoredLog& stored, consensus::HardState hard_state,
@@ -67,7 +67,7 @@ class LogView final : public consensus::Storage {
   template <class Read>
   std::invoke_result_t<Read> ReadStore(Lsn lsn, Read read);
 
-  const PartitionId partition_;
+  const StorageId storage_id_;
   log::LogStore& store_;
 
   consensus::InitialState initial_;

@@ -17,7 +17,7 @@ namespace {
 using consensus::Entry;
 using consensus::EntryView;
 
-constexpr PartitionId kPartition{3};
+constexpr StorageId kStorageId{3};
 
 class Collector final : public consensus::EntrySink {
  public:
@@ -72,15 +72,16 @@ class LogViewTest : public testing::Test {
   void SetUp() override {
     consensus::ConfState conf;
     conf.voters = {ReplicaId{1}};
-    ASSERT_TRUE(store_.Bootstrap(kPartition, {.replica = ReplicaId{1}}, conf.Encode()));
+    ASSERT_TRUE(store_.Bootstrap(kStorageId, {.replica = ReplicaId{1}}, conf.Encode()));
     Store({{Lsn{6}, Term{2}, {}, "a"}, {Lsn{7}, Term{2}, {}, "b"}, {Lsn{8}, Term{3}, {}, "c"}});
-    view_.Open(*store_.Load(kPartition), {}, conf);
+    view_.Open(*store_.Load(kStorageId), {}, conf);
   }
 
   void Store(std::vector<Entry> entries) {
     const consensus::HardState hard_state{.term = Term{9}, .vote = {}, .commit = Lsn{5}};
-    store_.Persist({.partition = kPartition, .entries = entries, .hard_state = hard_state},
-                   *strand_, [] {});
+    store_.Persist(
+        {.storage_id = kStorageId, .entries = std::move(entries), .hard_state = hard_state},
+        *strand_, [] {});
     env_.RunUntilIdle();
   }
 
@@ -101,7 +102,7 @@ class LogViewTest : public testing::Test {
   FlakyStore kv_;
   std::unique_ptr<env::Strand> strand_ = env_.NewStrand();
   log::LogStore store_{kv_, env_.NewStrand(), {}, logger_, metrics_};
-  LogView view_{kPartition, store_};
+  LogView view_{kStorageId, store_};
 };
 
 TEST_F(LogViewTest, ReadsAcrossStoreAndCache) {

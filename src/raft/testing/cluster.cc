@@ -21,7 +21,7 @@ Cluster::Cluster(const ClusterOptions& options, MachineObserver& observer)
     Node& node = nodes_.try_emplace(id, env_, logger_, metrics_).first->second;
     node.process.Boot();
     const Status made = node.process.logs().Bootstrap(
-        kPartition, {.replica = id, .incarnation = id.value}, conf.Encode());
+        kStorageId, {.replica = id, .incarnation = id.value}, conf.Encode());
     QUORATE_CHECK(made.has_value());
   }
 }
@@ -84,7 +84,7 @@ Status Cluster::Start(ReplicaId id) {
   options.seed = options_.seed * 2 + 1;
   node.machine = std::make_unique<RecordingMachine>(id, node.process.disk, observer_);
   const auto is_connected = [this](ReplicaId other) { return options_.knows_links && up(other); };
-  node.replica = std::make_unique<Replica>(kPartition,
+  node.replica = std::make_unique<Replica>(kStorageId,
                                            Replica::Environment{.strand = node.process.strand(),
                                                                 .logs = node.process.logs(),
                                                                 .transport = network_.transport(),
@@ -97,7 +97,7 @@ Status Cluster::Start(ReplicaId id) {
   Status started = Error(Code::kInternal, "not run");
   bool ran = false;
   Post(id, [&] {
-    const auto stored = node.process.logs().Load(kPartition);
+    const auto stored = node.process.logs().Load(kStorageId);
     started = stored ? node.replica->Start(*node.machine, *stored, node.machine->applied())
                      : Status(stored.error());
     ran = true;

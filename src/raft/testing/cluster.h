@@ -34,7 +34,7 @@ struct ClusterOptions {
 
 class Cluster {
  public:
-  static constexpr PartitionId kPartition{7};
+  static constexpr StorageId kStorageId{7};
 
   // `observer` outlives it.
   Cluster(const ClusterOptions& options, MachineObserver& observer);

@@ -15,7 +15,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-constexpr PartitionId kPartition{7};
+constexpr StorageId kStorageId{7};
 constexpr int kTurnsMax = 1000;
 
 Words Split(const std::string& line) {
@@ -377,7 +377,7 @@ Status Runner::DoLie(const Words& words) {
   const Lsn commit{QUORATE_TRY(Argument(words, 3))};
   const Term term = cluster_->StatusOf(to).term;
   cluster_->Run(to, [&] {
-    cluster_->replica(to)->Step({.partition = kPartition,
+    cluster_->replica(to)->Step({.partition = PartitionOf(kStorageId),
                                  .from = from,
                                  .to = to,
                                  .bytes = Heartbeat(to, from, term, commit),

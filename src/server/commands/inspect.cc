@@ -46,9 +46,9 @@ class Inspector {
     log_ = std::make_unique<log::LogStore>(*store_, pool_.NewStrand(), log::LogStoreOptions{},
                                            logger_, metrics_);
     QUORATE_TRY(ReadNames());
-    for (const PartitionId partition : QUORATE_TRY(log_->Partitions())) {
-      if (arguments_.partition == 0 || arguments_.partition == partition.value) {
-        QUORATE_TRY(Show(partition));
+    for (const StorageId storage_id : QUORATE_TRY(log_->StorageIds())) {
+      if (arguments_.partition == 0 || arguments_.partition == PartitionOf(storage_id).value) {
+        QUORATE_TRY(Show(storage_id));
       }
     }
     return Ok();
@@ -66,35 +66,37 @@ class Inspector {
     return Ok();
   }
 
-  Status Show(PartitionId partition) {
-    const log::StoredLog stored = QUORATE_TRY(log_->Load(partition));
-    const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(partition, *store_));
-    const auto name = names_.find(partition);
-    const std::string what = partition == meta_     ? "(meta)"
+  Status Show(StorageId storage_id) {
+    const log::StoredLog stored = QUORATE_TRY(log_->Load(storage_id));
+    const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id, *store_));
+    const auto name = names_.find(storage_id);
+    const std::string what = storage_id == meta_    ? "(meta)"
                              : name == names_.end() ? "(no repository)"
                                                     : name->second;
     const consensus::ConfState conf = QUORATE_TRY(consensus::ConfState::Decode(stored.conf_state));
     cli::Print(
         "partition {} {}: replica {} incarnation {:016x}, term {} vote {} commit {}, "
         "entries {}..{}, applied {}, configuration {}\n",
-        partition.value, what, stored.identity.replica.value, stored.identity.incarnation,
-        stored.hard_state.term.value, stored.hard_state.vote.value, stored.hard_state.commit.value,
-        stored.truncated.lsn.value + 1, stored.last.value, snapshot.lsn().value, conf.ToString());
-    QUORATE_TRY(ShowMarks(partition, stored, snapshot));
+        PartitionOf(storage_id).value, what, stored.identity.replica.value,
+        stored.identity.incarnation, stored.hard_state.term.value, stored.hard_state.vote.value,
+        stored.hard_state.commit.value, stored.truncated.lsn.value + 1, stored.last.value,
+        snapshot.lsn().value, conf.ToString());
+    cli::Print("  storage id {}\n", storage_id.value);
+    QUORATE_TRY(ShowMarks(storage_id, stored, snapshot));
     if (arguments_.what == "log") {
-      return ShowLog(partition, stored);
+      return ShowLog(storage_id, stored);
     }
     if (arguments_.what == "state") {
-      return ShowState(partition, snapshot);
+      return ShowState(storage_id, snapshot);
     }
-    return arguments_.what == "packs" ? ShowPacks(partition) : Ok();
+    return arguments_.what == "packs" ? ShowPacks(storage_id) : Ok();
   }
 
   // Prints up to which LSN each reader of the log has finished with it.
-  Status ShowMarks(PartitionId partition, const log::StoredLog& stored,
+  Status ShowMarks(StorageId storage_id, const log::StoredLog& stored,
                    const txn::Snapshot& snapshot) {
     cli::Print("  low-water marks: applied {}", snapshot.lsn().value);
-    if (partition != meta_) {
+    if (storage_id != meta_) {
       cli::Print(", objects durable {}", QUORATE_TRY(snapshot.ObjectsDurable()).value);
     }
     cli::Print("; truncated {}\n  transaction ids: {} remembered, all from {} on\n",
@@ -113,14 +115,14 @@ class Inspector {
     return Ok();
   }
 
-  Status ShowLog(PartitionId partition, const log::StoredLog& stored) {
+  Status ShowLog(StorageId storage_id, const log::StoredLog& stored) {
     if (stored.last == stored.truncated.lsn) {
       cli::Print("  no entries: nothing needs them any more\n");
     }
     std::uint64_t lines = 0;
     for (Lsn next = stored.truncated.lsn.Next(); next <= stored.last;) {
       const auto entries =
-          QUORATE_TRY(log_->Read(partition, next, stored.last.Next(), kReadBytesMax));
+          QUORATE_TRY(log_->Read(storage_id, next, stored.last.Next(), kReadBytesMax));
       for (const consensus::Entry& entry : entries) {
         if (lines++ == arguments_.limit) {
           cli::Print("  ...\n");
@@ -145,10 +147,10 @@ class Inspector {
     return Ok();
   }
 
-  Status ShowState(PartitionId partition, const txn::Snapshot& snapshot) {
+  Status ShowState(StorageId storage_id, const txn::Snapshot& snapshot) {
     std::uint64_t lines = 0;
     const auto more = [&] { return lines++ < arguments_.limit; };
-    if (partition == meta_) {
+    if (storage_id == meta_) {
       return snapshot.ForEachKey("", [&](std::string_view key, std::string_view value) {
         cli::Print("  key {} = {}\n", Printable(key), Printable(value));
         return more();
@@ -169,9 +171,9 @@ class Inspector {
     });
   }
 
-  Status ShowPacks(PartitionId partition) {
+  Status ShowPacks(StorageId storage_id) {
     for (const std::string_view folder : {"objects/pack", "staged", "incoming"}) {
-      const std::string path = fmt::format("{}/{}", directory_->partition(partition), folder);
+      const std::string path = fmt::format("{}/{}", directory_->partition(storage_id), folder);
       if (!files_.Exists(path)) {
         continue;
       }
@@ -193,8 +195,8 @@ class Inspector {
   std::unique_ptr<cluster::DataDirectory> directory_;
   std::unique_ptr<kv::RocksDbStore> store_;
   std::unique_ptr<log::LogStore> log_;
-  PartitionId meta_;  // The number under which the directory is stored.
-  std::map<PartitionId, std::string> names_;
+  StorageId meta_;                          // The meta partition in use.
+  std::map<StorageId, std::string> names_;  // The replicas in use.
 };
 
 }  // namespace

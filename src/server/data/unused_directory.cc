@@ -42,7 +42,8 @@ Result<bool> HoldsNothing(StoppedNode& node, std::string_view generated) {
   }
   // A key stays for each node that has ever joined, and for the number of the next repository.
   bool only_own_keys = true;
-  const txn::Snapshot state = QUORATE_TRY(txn::Snapshot::Take(kMetaPartition, node.store()));
+  const txn::Snapshot state =
+      QUORATE_TRY(txn::Snapshot::Take(FirstStorageId(kMetaPartition), node.store()));
   QUORATE_TRY(state.ForEachKey("", [&](std::string_view key, std::string_view value) {
     only_own_keys = key.starts_with("cluster/version") || cluster::ParseNodeKey(key) == NodeId{1} ||
                     IsOfFirstAdministrator(key, value, generated);

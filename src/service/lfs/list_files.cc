@@ -163,7 +163,7 @@ Result<LfsFilePage> ListLfsFiles(const Services& services, objects::ObjectStore&
   }
   const Position position = view.snapshot.position();
   const Sha256Digest key = query::ListKey(
-      {fmt::format("LFS files {} {} {} {} {}", view.snapshot.partition().value, position.lsn.value,
+      {fmt::format("LFS files {} {} {} {} {}", view.snapshot.storage_id().value, position.lsn.value,
                    position.term.value, query.missing, query.hidden.empty())});
   query::ListingCache& cache = services.query_caches.listings;
   if (const auto window = cache.Find(key, {.name = CursorItemOf(query)})) {
@@ -182,9 +182,9 @@ Result<LfsFileCount> CountLfsFilesWithoutPointers(const Services& services,
                                                   const txn::Snapshot& snapshot,
                                                   const std::stop_token& cancelled) {
   const Position position = snapshot.position();
-  const Sha256Digest key =
-      query::ListKey({fmt::format("LFS files without pointers {} {} {}", snapshot.partition().value,
-                                  position.lsn.value, position.term.value)});
+  const Sha256Digest key = query::ListKey(
+      {fmt::format("LFS files without pointers {} {} {}", snapshot.storage_id().value,
+                   position.lsn.value, position.term.value)});
   query::ListingCache& cache = services.query_caches.listings;
   query::ListingCache::Window window = cache.Find(key, {});
   if (window == nullptr) {

@@ -128,13 +128,10 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
   // A recovery gives a group other members without such an entry. The engine reports them when it starts.
   if (event == "consensus engine" && line.find("switched to configuration") != std::string::npos &&
       line.find("outgoing: Configuration { voters: {} }") != std::string::npos) {
-    const PartitionId number{std::strtoull(fields.begin()->value.c_str(), nullptr, 10)};
-    log_.SetChanging(node_, cluster::LocalRecords::PartitionOf(number).value, false);
+    log_.SetChanging(node_, std::strtoull(fields.begin()->value.c_str(), nullptr, 10), false);
   }
   if (event == "configuration changed" || event == "partition copied") {
-    // The first field has the number of the replica's data.
-    const PartitionId number{std::strtoull(fields.begin()->value.c_str(), nullptr, 10)};
-    log_.SetChanging(node_, cluster::LocalRecords::PartitionOf(number).value,
+    log_.SetChanging(node_, std::strtoull(fields.begin()->value.c_str(), nullptr, 10),
                      line.find(" outgoing=") != std::string::npos);
   }
 }

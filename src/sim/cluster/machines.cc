@@ -182,12 +182,11 @@ bool SimulationRun::Rot(SimulatedNode& node) {
   // No other node has what a former replica is kept for, so nothing could repair it.
   std::erase_if(packs, [](const std::filesystem::path& pack) {
     const std::filesystem::path replica = pack.parent_path().parent_path().parent_path();
-    const PartitionId number{std::strtoull(replica.filename().c_str(), nullptr, 10)};
+    const StorageId storage_id{std::strtoull(replica.filename().c_str(), nullptr, 10)};
     return std::ranges::any_of(
-        std::filesystem::directory_iterator(replica.parent_path()), [number](const auto& one) {
-          const PartitionId other{std::strtoull(one.path().filename().c_str(), nullptr, 10)};
-          return other > number && cluster::LocalRecords::PartitionOf(other) ==
-                                       cluster::LocalRecords::PartitionOf(number);
+        std::filesystem::directory_iterator(replica.parent_path()), [storage_id](const auto& one) {
+          const StorageId other{std::strtoull(one.path().filename().c_str(), nullptr, 10)};
+          return other > storage_id && PartitionOf(other) == PartitionOf(storage_id);
         });
   });
   if (packs.empty()) {

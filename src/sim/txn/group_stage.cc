@@ -174,7 +174,7 @@ std::function<bool()> GroupStage::WatchWrites() {
     if (!group_.up(id)) {
       return Lsn{};
     }
-    const auto stored = group_.node(id).process().logs().Load(txn::Node::kPartition);
+    const auto stored = group_.node(id).process().logs().Load(txn::Node::kStorageId);
     return stored ? stored->last : Lsn{};
   };
   std::map<ReplicaId, Lsn> before;

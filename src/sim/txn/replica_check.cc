@@ -16,7 +16,7 @@ namespace {
 // State that belongs to one replica and is not compared.
 std::string OwnKey() {
   kv::WriteBatch batch;
-  txn::RecordObjectsDurable(txn::Node::kPartition, Lsn{1}, batch);
+  txn::RecordObjectsDurable(txn::Node::kStorageId, Lsn{1}, batch);
   return batch.changes().front().key;
 }
 

@@ -36,7 +36,7 @@ ReplicaMode::ReplicaMode(ReplicaId id, std::vector<ReplicaId> voters, raft::Tran
 Status ReplicaMode::Bootstrap(const txn::LogModeParts& parts) {
   consensus::ConfState conf;
   conf.voters = voters_;
-  return parts.logs.Bootstrap(parts.partition, {.replica = id_, .incarnation = id_.value},
+  return parts.logs.Bootstrap(parts.storage_id, {.replica = id_, .incarnation = id_.value},
                               conf.Encode());
 }
 
@@ -46,7 +46,7 @@ std::unique_ptr<log::LogManager> ReplicaMode::Open(const txn::LogModeParts& part
     options.seed = parts.env.Next() | 1;  // Never 0, which would use the machine's randomness.
   }
   auto replica =
-      std::make_unique<raft::Replica>(parts.partition,
+      std::make_unique<raft::Replica>(parts.storage_id,
                                       raft::Replica::Environment{.strand = parts.strand,
                                                                  .logs = parts.logs,
                                                                  .transport = transport_,

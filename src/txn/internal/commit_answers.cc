@@ -48,16 +48,17 @@ void CommitAnswers::Discard(LocalPacks packs) {
   if (packs.empty()) {
     return;
   }
-  deps_.storage.Post(
-      [packs = std::move(packs), partition = deps_.partition, &logger = deps_.logger]() mutable {
-        for (std::unique_ptr<objects::QuarantinedPack>& pack : packs) {
-          if (const Status discarded = pack->Discard(); !discarded) {
-            logger.Warn("the pack of a refused push is left over",
-                        {{"partition", partition.value}, {"error", discarded.error().message()}});
-          }
-          pack.reset();
-        }
-      });
+  deps_.storage.Post([packs = std::move(packs), storage_id = deps_.storage_id,
+                      &logger = deps_.logger]() mutable {
+    for (std::unique_ptr<objects::QuarantinedPack>& pack : packs) {
+      if (const Status discarded = pack->Discard(); !discarded) {
+        logger.Warn(
+            "the pack of a refused push is left over",
+            {{"partition", PartitionOf(storage_id).value}, {"error", discarded.error().message()}});
+      }
+      pack.reset();
+    }
+  });
 }
 
 void CommitAnswers::NoteAbort(const TransactionId& id, const Error& reason) {

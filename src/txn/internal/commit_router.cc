@@ -128,7 +128,7 @@ void CommitRouter::Encoded(std::uint64_t number, StatePtr transaction, std::stri
 void CommitRouter::Decode(std::uint64_t number, Callback<StatePtr> then) {
   const std::shared_ptr<const std::string> bytes = commits_.at(number).bytes;
   env_.large.Run(
-      bytes->size(), [this, bytes] { return DecodeTransaction(env_.partition, *bytes); },
+      bytes->size(), [this, bytes] { return DecodeTransaction(env_.storage_id, *bytes); },
       [this, number, then = std::move(then)](Result<StatePtr> transaction) mutable {
         if (!transaction) {
           Answer(number, std::move(transaction).error());
@@ -234,7 +234,8 @@ void CommitRouter::Ended(std::uint64_t number, Result<CommitOutcome> result) {
     return;  // Its caller gave up.
   }
   Commit& commit = found->second;
-  if (!QUORATE_FAULT_STATUS(fmt::format("txn.commit_answer:{}", env_.partition.value))) {
+  if (!QUORATE_FAULT_STATUS(
+          fmt::format("txn.commit_answer:{}", PartitionOf(env_.storage_id).value))) {
     result = Error(Code::kOutcomeUnknown, "the leader's answer was lost at a fault point");
   }
   commit.under_way = commit.here = false;

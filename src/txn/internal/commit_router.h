@@ -58,7 +58,7 @@ class CommitRouter {
 
   // All outlive it.
   struct Environment {
-    PartitionId partition;
+    StorageId storage_id;
     env::Strand& strand;
     const env::Clock& clock;
     Peers& peers;

@@ -14,7 +14,7 @@
 namespace quorate::txn::internal {
 namespace {
 
-constexpr PartitionId kRoutedPartition{2};
+constexpr StorageId kRoutedStorageId{2};
 
 // Keeps what it is given until the test answers.
 class HeldPeers final : public Peers {
@@ -48,7 +48,7 @@ class CommitRouterTest : public ::testing::Test {
  protected:
   CommitRouterTest() {
     router_ = std::make_unique<CommitRouter>(
-        CommitRouter::Environment{.partition = kRoutedPartition,
+        CommitRouter::Environment{.storage_id = kRoutedStorageId,
                                   .strand = *strand_,
                                   .clock = env_,
                                   .peers = peers_,
@@ -76,7 +76,7 @@ class CommitRouterTest : public ::testing::Test {
   std::shared_ptr<CommitInterest> Add(bool with_pack = false, std::size_t bytes = 0) {
     auto state = std::make_unique<Transaction::State>(
         TransactionOptions{}, TransactionId{.bytes = std::string(kTransactionIdBytes, 'x')},
-        Snapshot::WithoutView(kRoutedPartition, Lsn{9}), SharedStatus::Pin());
+        Snapshot::WithoutView(kRoutedStorageId, Lsn{9}), SharedStatus::Pin());
     state->repositories[kTestRepo].changed = true;
     state->options.push_options.emplace_back(bytes, 'o');
     if (with_pack) {
@@ -97,7 +97,7 @@ class CommitRouterTest : public ::testing::Test {
     router_->Following(leader, term_);
   }
   Term TermOfOldest() const {
-    return DecodeTransaction(kRoutedPartition, peers_.sent.at(0).transaction).value()->only_in;
+    return DecodeTransaction(kRoutedStorageId, peers_.sent.at(0).transaction).value()->only_in;
   }
   void AnswerOldest(const Result<CommitOutcome>& outcome) { Reply(EncodeAnswer(outcome)); }
   void Reply(Result<std::string> bytes) {

@@ -15,7 +15,7 @@ namespace quorate::txn {
 // Applies the last entry again, if the log has the one before it.
 void TransactionManager::StepBack(internal::Recovered& found) const {
   const Lsn before{found.applied.lsn.value - 1};
-  if (const Result<Term> term = deps_.log_store.TermAt(deps_.partition, before)) {
+  if (const Result<Term> term = deps_.log_store.TermAt(deps_.storage_id, before)) {
     found.applied = {.lsn = before, .term = *term};
     found.window = std::make_unique<internal::ConflictWindow>(before);
   }

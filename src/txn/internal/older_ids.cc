@@ -33,9 +33,9 @@ Result<std::optional<CommittedTransaction>> OlderIds::Find(const Snapshot& snaps
 
 // The events of each repository are stored newest first.
 Result<std::vector<OlderIds::Place>> OlderIds::ReadPlaces(const Snapshot& snapshot) {
-  const PartitionId partition = snapshot.partition();
-  const auto begin_of = [partition](RepositoryId repository) {
-    return HistoryPrefix(partition, History::kRefs, repository);
+  const StorageId storage_id = snapshot.storage_id();
+  const auto begin_of = [storage_id](RepositoryId repository) {
+    return HistoryPrefix(storage_id, History::kRefs, repository);
   };
   const auto it = snapshot.view().NewIterator(kv::Family::kState, begin_of(RepositoryId{0}),
                                               begin_of(RepositoryId{UINT64_MAX}));
@@ -56,7 +56,7 @@ Result<std::vector<OlderIds::Place>> OlderIds::ReadPlaces(const Snapshot& snapsh
     if (count == kTransactionIdsKept) {
       it->Seek(begin_of(repository.Next()));
     } else if (*lsn >= before) {  // One entry may have a million events.
-      it->Seek(HistoryOf(partition, History::kRefs, repository, Lsn{before.value - 1}));
+      it->Seek(HistoryOf(storage_id, History::kRefs, repository, Lsn{before.value - 1}));
     } else {
       const RefEvent event = QUORATE_TRY(DecodeEvent(*lsn, it->value()));
       places.push_back({.hash = std::hash<std::string_view>()(event.transaction_id),

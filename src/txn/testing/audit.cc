@@ -27,14 +27,14 @@ struct Contents {
 };
 
 std::map<std::string, std::string> StoredState(const kv::Reader& reader) {
-  const std::string prefix = internal::PartitionPrefix(Node::kPartition);
+  const std::string prefix = internal::PartitionPrefix(Node::kStorageId);
   std::map<std::string, std::string> state;
   const auto at = reader.NewIterator(kv::Family::kState, prefix, internal::PrefixEnd(prefix));
   for (; at->Valid(); at->Next()) {
     state.emplace(at->key(), at->value());
   }
-  state.erase(internal::AppliedKey(Node::kPartition));
-  state.erase(internal::ObjectsDurableKey(Node::kPartition));
+  state.erase(internal::AppliedKey(Node::kStorageId));
+  state.erase(internal::ObjectsDurableKey(Node::kStorageId));
   return state;
 }
 
@@ -207,7 +207,7 @@ class Auditor {
     NotedPacks packs;
     env::ManualEnv env;
     kv::GroupWriter states(empty, env.NewStrand());
-    internal::Applier applier(Node::kPartition, empty, states, &packs,
+    internal::Applier applier(Node::kStorageId, empty, states, &packs,
                               std::make_shared<internal::AppliedPosition>());
     Status applied;
     applier.Apply(std::move(items),
@@ -224,11 +224,11 @@ class Auditor {
   static Result<std::vector<consensus::Entry>> ReadLog(Node& node) {
     const log::LogStore& logs = node.process().logs();
     const Lsn last = PositionOf(node).lsn;
-    const log::StoredLog stored = QUORATE_TRY(logs.Load(Node::kPartition));
+    const log::StoredLog stored = QUORATE_TRY(logs.Load(Node::kStorageId));
     std::vector<consensus::Entry> entries;
     for (Lsn next = stored.truncated.lsn.Next(); next <= last;) {
       for (consensus::Entry& entry :
-           QUORATE_TRY(logs.Read(Node::kPartition, next, last.Next(), kAnyBytes))) {
+           QUORATE_TRY(logs.Read(Node::kStorageId, next, last.Next(), kAnyBytes))) {
         entries.push_back(std::move(entry));
       }
       next = entries.back().lsn.Next();

@@ -98,7 +98,7 @@ TEST_F(AuditTest, FindsAPackLeftBesideTheLog) {
 }
 
 TEST_F(AuditTest, FindsStateThatTheLogDoesNotTellAndThatACrashLoses) {
-  WriteBehindTheLog(internal::UserKey(World::kPartition, "shape"),
+  WriteBehindTheLog(internal::UserKey(World::kStorageId, "shape"),
                     internal::EncodeKeyValue("round"), {.sync = false});
 
   EXPECT_THAT(Audit(world_),
@@ -107,7 +107,7 @@ TEST_F(AuditTest, FindsStateThatTheLogDoesNotTellAndThatACrashLoses) {
 }
 
 TEST_F(AuditTest, FindsAValueThatIsNotWhatWasLogged) {
-  world_.disk.Damage(kv::Family::kState, internal::RefKey(World::kPartition, kTestRepo, kMain),
+  world_.disk.Damage(kv::Family::kState, internal::RefKey(World::kStorageId, kTestRepo, kMain),
                      internal::EncodeRefValue(ValueOf('B')));
 
   const std::vector<std::string> wrong = Audit(world_);
@@ -124,7 +124,7 @@ TEST_F(AuditTest, FindsThatObjectsAreMissing) {
 }
 
 TEST_F(AuditTest, FindsANodeThatDoesNotComeBack) {
-  WriteBehindTheLog(internal::ObjectsDurableKey(World::kPartition), "?", {.sync = true});
+  WriteBehindTheLog(internal::ObjectsDurableKey(World::kStorageId), "?", {.sync = true});
 
   EXPECT_THAT(Audit(world_), Contains(HasSubstr("after a crash: does not open: ")));
 }

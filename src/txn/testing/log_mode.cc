@@ -10,11 +10,11 @@ class LocalMode final : public LogMode {
   std::string_view name() const override { return "local"; }
 
   Status Bootstrap(const LogModeParts& parts) override {
-    return parts.logs.Bootstrap(parts.partition, {.replica = ReplicaId{1}, .incarnation = 1}, "");
+    return parts.logs.Bootstrap(parts.storage_id, {.replica = ReplicaId{1}, .incarnation = 1}, "");
   }
 
   std::unique_ptr<log::LogManager> Open(const LogModeParts& parts) override {
-    return std::make_unique<log::LocalLog>(parts.partition, parts.strand, parts.logs,
+    return std::make_unique<log::LocalLog>(parts.storage_id, parts.strand, parts.logs,
                                            log::LocalLogOptions{});
   }
 };

@@ -18,7 +18,7 @@ namespace quorate::txn {
 
 // The environment of the node under test; a new set after each crash.
 struct LogModeParts {
-  PartitionId partition;
+  StorageId storage_id;
   env::ManualEnv& env;
   env::Strand& strand;  // The partition's.
   kv::Store& store;

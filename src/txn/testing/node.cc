@@ -51,7 +51,7 @@ Status Node::Open() {
   QUORATE_CHECK(!is_open());
   process_.Boot();
   const LogModeParts parts = Parts();
-  if (Result<log::Member> stored = process_.logs().FindMember(kPartition); !stored) {
+  if (Result<log::Member> stored = process_.logs().FindMember(kStorageId); !stored) {
     const bool fresh = stored.error().code() == Code::kNotFound;
     if (Status made = fresh ? mode_.Bootstrap(parts) : stored.error(); !made) {
       Close();
@@ -64,7 +64,7 @@ Status Node::Open() {
 }
 
 LogModeParts Node::Parts() {
-  return {.partition = kPartition,
+  return {.storage_id = kStorageId,
           .env = env_,
           .strand = process_.strand(),
           .store = disk(),
@@ -74,7 +74,7 @@ LogModeParts Node::Parts() {
 }
 
 TransactionManagerDeps Node::Deps() {
-  return {.partition = kPartition,
+  return {.storage_id = kStorageId,
           .strand = process_.strand(),
           .storage = process_.storage(),
           .log = *log_,

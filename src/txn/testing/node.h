@@ -35,7 +35,7 @@ inline TransactionManagerOptions WithoutTail() {
 
 class Node {
  public:
-  static constexpr PartitionId kPartition{7};
+  static constexpr StorageId kStorageId{7};
 
   // `env` and `mode` outlive it.
   Node(env::ManualEnv& env, LogMode& mode, TransactionManagerOptions options = {});

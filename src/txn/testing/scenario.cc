@@ -116,7 +116,7 @@ void Scenario::Create(const Words& words) {
   names_[create.id().bytes] = "create";
   SayUnlessOk(create.StageRepositoryCreate(RepositoryOf(words), git::ObjectFormat::kSha1,
                                            "refs/heads/main"));
-  home.manager().Commit(std::move(create), [this](Result<CommitOutcome> outcome) {
+  home.manager().Commit(std::move(create), [this](const Result<CommitOutcome>& outcome) {
     if (!outcome) {
       Say(Told(outcome.error()));
     }
@@ -192,7 +192,7 @@ void Scenario::Begin(const Words& words) {
 // commit T...: commits them in this order; "run" prints the answers.
 void Scenario::Commit(const Words& words) {
   for (std::size_t i = 1; i < words.size(); ++i) {
-    const std::string name = words[i];
+    const std::string& name = words[i];
     auto& [home, committed] = opened(name);
     stage_.Engage(*home);
     answers_.erase(name);
@@ -263,7 +263,7 @@ void Scenario::Damage(const Words& words) {
   for (Node* node : stage_.nodes()) {
     node->disk().Damage(
         kv::Family::kState,
-        internal::RefKey(Node::kPartition, RepositoryOf(words), FullName(Word(words, 1))),
+        internal::RefKey(Node::kStorageId, RepositoryOf(words), FullName(Word(words, 1))),
         internal::EncodeRefValue(ParseValue(Word(words, 2)).value()));
   }
 }

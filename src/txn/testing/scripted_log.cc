@@ -135,7 +135,7 @@ void ScriptedLog::Deliver(consensus::Entry entry) {
 }
 
 Status ScriptedMode::Bootstrap(const LogModeParts& parts) {
-  return parts.logs.Bootstrap(parts.partition, {.replica = ReplicaId{1}, .incarnation = 1}, "");
+  return parts.logs.Bootstrap(parts.storage_id, {.replica = ReplicaId{1}, .incarnation = 1}, "");
 }
 
 std::unique_ptr<log::LogManager> ScriptedMode::Open(const LogModeParts& parts) {

@@ -5,7 +5,7 @@
 
 namespace quorate {
 
-inline constexpr PartitionId kTestPartition{7};
+inline constexpr StorageId kTestStorageId{7};
 inline constexpr RepositoryId kTestRepo{1};
 
 }  // namespace quorate

@@ -23,7 +23,7 @@
 
 namespace quorate::txn {
 
-inline constexpr PartitionId kSharedPartition{3};
+inline constexpr StorageId kSharedStorageId{3};
 
 // Lets other threads go ahead of every write.
 class YieldingStore final : public kv::Store {
@@ -71,7 +71,7 @@ struct ThreadedNode {
 
 class ThreadedPartition {
  public:
-  explicit ThreadedPartition(ThreadedNode& node, PartitionId id = kSharedPartition)
+  explicit ThreadedPartition(ThreadedNode& node, StorageId id = kSharedStorageId)
       : node_(node), id_(id), strand_(node.core.NewStrand()), apply_(node.storage.NewStrand()) {
     EXPECT_TRUE(node.logs.Bootstrap(id, {.replica = ReplicaId{1}, .incarnation = 1}, ""));
     log_ = std::make_unique<log::LocalLog>(id, *strand_, node.logs, log::LocalLogOptions{});
@@ -90,7 +90,7 @@ class ThreadedPartition {
   }
 
   TransactionManagerDeps Deps(env::Strand& strand) {
-    return {.partition = id_,
+    return {.storage_id = id_,
             .strand = strand,
             .storage = *apply_,
             .log = *log_,
@@ -123,7 +123,7 @@ class ThreadedPartition {
 
  private:
   ThreadedNode& node_;
-  const PartitionId id_;
+  const StorageId id_;
   std::unique_ptr<env::Strand> strand_;
   std::unique_ptr<env::Strand> apply_;
   std::unique_ptr<log::LocalLog> log_;

@@ -19,7 +19,7 @@ namespace quorate::txn {
 
 class World final : public Stage {
  public:
-  static constexpr PartitionId kPartition = Node::kPartition;
+  static constexpr StorageId kStorageId = Node::kStorageId;
 
   // `mode` outlives it. With a seed, tasks of different strands interleave at random.
   World(LogMode& mode, std::optional<std::uint64_t> seed,

@@ -121,7 +121,7 @@ class ConsumersTest : public ::testing::TestWithParam<std::string> {
     stage_->Run();
   }
   static Lsn TruncatedAt(Node& there) {
-    return there.process().logs().Load(Node::kPartition).value().truncated.lsn;
+    return there.process().logs().Load(Node::kStorageId).value().truncated.lsn;
   }
   Lsn Truncated() { return TruncatedAt(node()); }
 
@@ -131,11 +131,11 @@ class ConsumersTest : public ::testing::TestWithParam<std::string> {
     const Lsn durable = Now().lsn();
     stage_->Stop();
     const std::string events =
-        internal::HistoryPrefix(Node::kPartition, internal::History::kConfig, kRepository);
+        internal::HistoryPrefix(Node::kStorageId, internal::History::kConfig, kRepository);
     for (Node* each : stage_->nodes()) {
       kv::WriteBatch batch;
-      RecordObjectsDurable(Node::kPartition, durable, batch);
-      batch.Delete(kv::Family::kState, internal::ConfigHistoryBeginKey(Node::kPartition));
+      RecordObjectsDurable(Node::kStorageId, durable, batch);
+      batch.Delete(kv::Family::kState, internal::ConfigHistoryBeginKey(Node::kStorageId));
       batch.DeleteRange(kv::Family::kState, events, internal::PrefixEnd(events));
       ASSERT_TRUE(each->disk().Write(std::move(batch), {.sync = true}));
     }

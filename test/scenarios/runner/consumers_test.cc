@@ -71,7 +71,7 @@ TEST_P(ConsumersAloneTest, AConsumerReadsOnAfterTheLogWasCutBelowItsPosition) {
 
 std::string EntryKey(Lsn lsn) {
   std::string key;
-  AppendBigEndian64(key, Node::kPartition.value);
+  AppendBigEndian64(key, Node::kStorageId.value);
   AppendBigEndian64(key, lsn.value);
   return key;
 }
@@ -232,7 +232,7 @@ TEST_P(ConsumersAloneTest, OneThatAnEarlierReleaseCutOffStaysSoUntilItIsMadeAgai
   cut.lost_last = Now().lsn();
   stage_->Stop();
   kv::WriteBatch batch;
-  batch.Put(kv::Family::kState, internal::ConsumerKey(Node::kPartition, kRepository, "c"),
+  batch.Put(kv::Family::kState, internal::ConsumerKey(Node::kStorageId, kRepository, "c"),
             internal::EncodeConsumer(cut));
   ASSERT_TRUE(node().disk().Write(std::move(batch), {.sync = true}));
   Open();

@@ -75,7 +75,7 @@ std::optional<ObjectFiles> ReadReplica(const SimulatedNode& node, PartitionId pa
     return std::nullopt;
   }
   return ObjectFiles(
-      cluster::DataDirectory::PartitionIn(node.data(), stored->snapshot.partition()));
+      cluster::DataDirectory::PartitionIn(node.data(), stored->snapshot.storage_id()));
 }
 
 // The newest objects are only in memory, or in entries that the replica has yet to apply.

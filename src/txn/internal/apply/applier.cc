@@ -36,7 +36,7 @@ Status FollowLink(const HistoryLink& link, Lsn lsn, StateBatch& state) {
   if (link.after == 0) {
     return Ok();
   }
-  std::string key = HistoryHashKey(state.partition());
+  std::string key = HistoryHashKey(state.storage_id());
   if (QUORATE_TRY(DecodeHistoryHash(QUORATE_TRY(state.Get(key)))) != link.before) {
     return Mismatch(lsn, "it continues another history");
   }
@@ -49,7 +49,7 @@ Status NoteEpoch(std::uint64_t epoch, Lsn lsn, StateBatch& state) {
   if (epoch == 0) {
     return Ok();
   }
-  std::string key = EpochKey(state.partition(), epoch);
+  std::string key = EpochKey(state.storage_id(), epoch);
   if (!QUORATE_TRY(state.Get(key))) {
     state.Set(std::move(key), EncodeLsn(lsn));
   }
@@ -64,7 +64,7 @@ class ChangeApplier {
 
   Status operator()(const RefChange& change) {
     RepositoryInfo info = QUORATE_TRY(FindRepository(change.repository));
-    std::string key = RefKey(state_.partition(), change.repository, change.name);
+    std::string key = RefKey(state_.storage_id(), change.repository, change.name);
     const auto bytes = QUORATE_TRY(state_.Get(key));
     std::optional<RefValue> before;
     if (bytes) {
@@ -114,18 +114,18 @@ class ChangeApplier {
   Status operator()(const RepositoryDelete& change) {
     QUORATE_TRY(FindRepository(change.repository));
     state_.SetRepository(change.repository, std::nullopt);
-    state_.DeletePrefix(RefKey(state_.partition(), change.repository, ""));
-    state_.DeletePrefix(ConfigKey(state_.partition(), change.repository, ""));
-    state_.DeletePrefix(HistoryPrefix(state_.partition(), History::kRefs, change.repository));
-    state_.DeletePrefix(HistoryPrefix(state_.partition(), History::kConfig, change.repository));
-    state_.DeletePrefix(PushOptionsPrefix(state_.partition(), change.repository));
+    state_.DeletePrefix(RefKey(state_.storage_id(), change.repository, ""));
+    state_.DeletePrefix(ConfigKey(state_.storage_id(), change.repository, ""));
+    state_.DeletePrefix(HistoryPrefix(state_.storage_id(), History::kRefs, change.repository));
+    state_.DeletePrefix(HistoryPrefix(state_.storage_id(), History::kConfig, change.repository));
+    state_.DeletePrefix(PushOptionsPrefix(state_.storage_id(), change.repository));
     with_options_.erase(change.repository);
-    state_.DeletePrefix(ConsumerKey(state_.partition(), change.repository, ""));
+    state_.DeletePrefix(ConsumerKey(state_.storage_id(), change.repository, ""));
     return Ok();
   }
 
   Status operator()(const KeyChange& change) {
-    std::string key = UserKey(state_.partition(), change.key);
+    std::string key = UserKey(state_.storage_id(), change.key);
     const auto bytes = QUORATE_TRY(state_.Get(key));
     std::optional<std::string> before;
     if (bytes) {
@@ -144,7 +144,7 @@ class ChangeApplier {
 
   Status operator()(const ConfigChange& change) {
     RepositoryInfo info = QUORATE_TRY(FindRepository(change.repository));
-    std::string key = ConfigKey(state_.partition(), change.repository, change.name);
+    std::string key = ConfigKey(state_.storage_id(), change.repository, change.name);
     const auto bytes = QUORATE_TRY(state_.Get(key));
     std::vector<std::string> before;
     if (bytes) {
@@ -157,7 +157,7 @@ class ChangeApplier {
                change.after.empty() ? std::nullopt : std::optional(EncodeConfig(change.after)));
     Touch(std::move(info));
     if (!QUORATE_INJECTED(testing_, forget_config_events)) {
-      state_.Set(HistoryKey(state_.partition(), History::kConfig, change.repository, lsn_,
+      state_.Set(HistoryKey(state_.storage_id(), History::kConfig, change.repository, lsn_,
                             config_events_++),
                  EncodeConfigEvent(EventOf(record_, lsn_, change)));
     }
@@ -178,7 +178,7 @@ class ChangeApplier {
 
   Status operator()(const ConsumerChange& change) {
     QUORATE_TRY(FindRepository(change.repository));
-    std::string key = ConsumerKey(state_.partition(), change.repository, change.name);
+    std::string key = ConsumerKey(state_.storage_id(), change.repository, change.name);
     const auto bytes = QUORATE_TRY(state_.Get(key));
     std::optional<Consumer> before;
     if (bytes) {
@@ -218,17 +218,17 @@ class ChangeApplier {
                          .before = std::move(before),
                          .after = std::move(after)};
     state_.Set(
-        HistoryKey(state_.partition(), History::kRefs, repository, lsn_, ref_events_++),
+        HistoryKey(state_.storage_id(), History::kRefs, repository, lsn_, ref_events_++),
         record_.options_once ? EncodeEvent(event, {}) : EncodeEvent(event, record_.push_options));
     if (record_.options_once && with_options_.insert(repository).second) {
-      state_.Set(PushOptionsKey(state_.partition(), repository, lsn_),
+      state_.Set(PushOptionsKey(state_.storage_id(), repository, lsn_),
                  EncodePushOptions(record_.push_options));
     }
   }
 
   void AddLfsEvent(const KeyChange& change) {
-    const PartitionId partition = state_.partition();
-    state_.Set(HistoryKey(partition, History::kLfs, kWholePartition, lsn_, lfs_events_++),
+    const StorageId storage_id = state_.storage_id();
+    state_.Set(HistoryKey(storage_id, History::kLfs, kWholePartition, lsn_, lfs_events_++),
                EncodeLfsEvent({.lsn = lsn_,
                                .transaction_id = record_.transaction_id,
                                .actor = record_.actor,
@@ -236,9 +236,9 @@ class ChangeApplier {
                                .name = change.key,
                                .before = change.before,
                                .after = change.after}));
-    state_.Set(LfsVersionKey(partition), EncodeLsn(lsn_));
+    state_.Set(LfsVersionKey(storage_id), EncodeLsn(lsn_));
     if (change.after && change.key.starts_with(kLfsFilePrefix)) {
-      state_.Set(LfsUseKey(partition), EncodeLsn(lsn_));
+      state_.Set(LfsUseKey(storage_id), EncodeLsn(lsn_));
     }
   }
 
@@ -273,7 +273,7 @@ bool IsMismatch(const Error& error) {
 }
 
 void Applier::Apply(std::vector<ApplyItem> items, ApplyDone done, const OnStaged& on_staged) {
-  QUORATE_FAULT(fmt::format("txn.before_apply:{}", partition_.value));
+  QUORATE_FAULT(fmt::format("txn.before_apply:{}", PartitionOf(storage_id_).value));
   Status staged = Stage(items, on_staged);
   const std::optional<Position> position = state_.position();
   if (!position) {
@@ -315,10 +315,10 @@ Status Applier::StageEntry(ApplyItem& item, const OnStaged& on_staged) {
   const Lsn lsn = item.entry.lsn;
   QUORATE_CHECK(lsn == state_.position().value_or(applied_->written()).lsn.Next());
   if (OldestGeneration(lsn) > OldestGeneration(Lsn{lsn.value - 1})) {
-    state_.DeletePrefix(TransactionKey(partition_, OldestGeneration(lsn) - 1, ""));
+    state_.DeletePrefix(TransactionKey(storage_id_, OldestGeneration(lsn) - 1, ""));
   }
   if (lsn == kBootstrapPosition.lsn.Next()) {
-    state_.Set(ConfigHistoryBeginKey(partition_), EncodeLsn(lsn));
+    state_.Set(ConfigHistoryBeginKey(storage_id_), EncodeLsn(lsn));
   }
   if (item.entry.type != consensus::EntryType::kNormal || item.entry.data.empty()) {
     return Ok();
@@ -339,7 +339,7 @@ Status Applier::StageEntry(ApplyItem& item, const OnStaged& on_staged) {
   if (!QUORATE_INJECTED(testing_, install_after_apply)) {
     QUORATE_TRY(InstallPacks(item));
   }
-  state_.Set(TransactionKey(partition_, GenerationOf(lsn), item.record->transaction_id),
+  state_.Set(TransactionKey(storage_id_, GenerationOf(lsn), item.record->transaction_id),
              EncodeTransaction({.lsn = lsn,
                                 .time_unix_micros = item.record->time_unix_micros,
                                 .actor = item.record->actor}));

@@ -51,17 +51,17 @@ class Applier {
 
   // `states` writes into the store, and `applied` learns of it. If `packs` is null, an entry with a
   // pack is corruption.
-  Applier(PartitionId partition, kv::Store& store, kv::GroupWriter& states,
+  Applier(StorageId storage_id, kv::Store& store, kv::GroupWriter& states,
           objects::PackInstaller* packs, std::shared_ptr<AppliedPosition> applied,
           const UnsafeOptions& testing = {}, KeyObserver on_keys = {})
-      : partition_(partition),
+      : storage_id_(storage_id),
         store_(store),
         states_(states),
         packs_(packs),
         applied_(std::move(applied)),
         testing_(testing),
         on_keys_(std::move(on_keys)),
-        state_(partition, store) {}
+        state_(storage_id, store) {}
 
   Applier(const Applier&) = delete;
   Applier& operator=(const Applier&) = delete;
@@ -83,7 +83,7 @@ class Applier {
 
   Status InstallLate(std::vector<ApplyItem>& items);  // injected_bugs.cc
 
-  const PartitionId partition_;
+  const StorageId storage_id_;
   kv::Store& store_;
   kv::GroupWriter& states_;
   objects::PackInstaller* const packs_;

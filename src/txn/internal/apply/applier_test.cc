@@ -20,8 +20,8 @@ namespace {
 class ApplierTest : public ::testing::Test {
  protected:
   void Restart() {
-    applied_ = std::make_shared<AppliedPosition>(ReadApplied(kTestPartition, store_).value());
-    applier_ = std::make_unique<Applier>(kTestPartition, store_, states_, &packs_, applied_);
+    applied_ = std::make_shared<AppliedPosition>(ReadApplied(kTestStorageId, store_).value());
+    applier_ = std::make_unique<Applier>(kTestStorageId, store_, states_, &packs_, applied_);
   }
 
   // The entry behind the last one, with these changes; nothing: a no-op.
@@ -86,7 +86,7 @@ class ApplierTest : public ::testing::Test {
                      .after = std::move(after)};
   }
 
-  Snapshot Now() { return Snapshot::Take(kTestPartition, store_).value(); }
+  Snapshot Now() { return Snapshot::Take(kTestStorageId, store_).value(); }
   std::optional<RefValue> Main() { return Now().FindRef(kTestRepo, "refs/heads/main").value(); }
 
   kv::MemoryStore store_;
@@ -96,7 +96,7 @@ class ApplierTest : public ::testing::Test {
   Lsn last_ = kBootstrapPosition.lsn;
   std::shared_ptr<AppliedPosition> applied_ = std::make_shared<AppliedPosition>();
   std::unique_ptr<Applier> applier_ =
-      std::make_unique<Applier>(kTestPartition, store_, states_, &packs_, applied_);
+      std::make_unique<Applier>(kTestStorageId, store_, states_, &packs_, applied_);
 };
 
 TEST_F(ApplierTest, AnUnlinkedEntryOfFormatOneKeepsItsPushOptions) {

@@ -42,7 +42,7 @@ Status AddEvents(const Snapshot& snapshot, const consensus::Entry& entry, kv::Wr
     if (info && info->created <= entry.lsn) {  // Otherwise it was deleted since.
       batch.Put(
           kv::Family::kState,
-          HistoryKey(snapshot.partition(), History::kConfig, change->repository, entry.lsn, index),
+          HistoryKey(snapshot.storage_id(), History::kConfig, change->repository, entry.lsn, index),
           EncodeConfigEvent(EventOf(record, entry.lsn, *change)));
     }
     ++index;
@@ -63,27 +63,28 @@ ConfigEvent EventOf(const LogRecord& record, Lsn lsn, const ConfigChange& change
 }
 
 Status CompleteConfigHistory(const TransactionManagerDeps& deps) {
-  const PartitionId partition = deps.partition;
-  const Snapshot snapshot = QUORATE_TRY(Snapshot::Take(partition, deps.store));
-  const std::string begin_key = ConfigHistoryBeginKey(partition);
+  const StorageId storage_id = deps.storage_id;
+  const Snapshot snapshot = QUORATE_TRY(Snapshot::Take(storage_id, deps.store));
+  const std::string begin_key = ConfigHistoryBeginKey(storage_id);
   const auto begin = QUORATE_TRY(snapshot.view().Get(kv::Family::kState, begin_key));
   const bool is_new = snapshot.lsn() == kBootstrapPosition.lsn;  // Apply will begin its history.
   if (begin || is_new) {
     return Ok();
   }
-  const Lsn truncated = QUORATE_TRY(deps.log_store.FindTruncated(partition)).lsn;
+  const Lsn truncated = QUORATE_TRY(deps.log_store.FindTruncated(storage_id)).lsn;
   const Lsn first = std::max(truncated, QUORATE_TRY(ReadByAll(snapshot))).Next();
   kv::WriteBatch batch;
   for (Lsn next = first; next <= snapshot.lsn(); next = next.Next()) {
-    const auto read = deps.log_store.Read(partition, next, next.Next(), 1);
+    const auto read = deps.log_store.Read(storage_id, next, next.Next(), 1);
     Status added = read ? AddEvents(snapshot, read->front(), batch) : Status(read.error());
     if (!added && added.error().code() != Code::kCorruption) {
       return added;
     }
     if (!added) {
-      deps.logger.Warn("history lacks a damaged entry", {{"partition", partition.value},
-                                                         {"lsn", next.value},
-                                                         {"error", added.error().message()}});
+      deps.logger.Warn("history lacks a damaged entry",
+                       {{"partition", PartitionOf(storage_id).value},
+                        {"lsn", next.value},
+                        {"error", added.error().message()}});
     }
   }
   batch.Put(kv::Family::kState, begin_key, EncodeLsn(first));

@@ -17,13 +17,13 @@ Lsn LogTail::Before(Lsn last) {
 
 Status LogTail::Count(Lsn last) {
   if (marks_.empty()) {
-    counted_.lsn = QUORATE_TRY(logs_.FindTruncated(partition_)).lsn;
+    counted_.lsn = QUORATE_TRY(logs_.FindTruncated(storage_id_)).lsn;
     marks_.push_back(counted_);
   }
   if (last <= counted_.lsn) {
     return Ok();
   }
-  return logs_.ForEachSize(partition_, counted_.lsn.Next(), last.Next(),
+  return logs_.ForEachSize(storage_id_, counted_.lsn.Next(), last.Next(),
                            [&](std::size_t bytes, std::string_view data) {
                              counted_ = {.lsn = counted_.lsn.Next(),
                                          .total = counted_.total + bytes + SideBytesOfEntry(data)};

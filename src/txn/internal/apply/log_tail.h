@@ -18,8 +18,8 @@ namespace quorate::txn::internal {
 class LogTail {
  public:
   // `logs` outlives it.
-  LogTail(PartitionId partition, const log::LogStore& logs, std::uint64_t bytes)
-      : partition_(partition), logs_(logs), bytes_(bytes) {}
+  LogTail(StorageId storage_id, const log::LogStore& logs, std::uint64_t bytes)
+      : storage_id_(storage_id), logs_(logs), bytes_(bytes) {}
 
   LogTail(const LogTail&) = delete;
   LogTail& operator=(const LogTail&) = delete;
@@ -37,7 +37,7 @@ class LogTail {
 
   Status Count(Lsn last);
 
-  const PartitionId partition_;
+  const StorageId storage_id_;
   const log::LogStore& logs_;
   const std::uint64_t bytes_;
   std::deque<Mark> marks_;  // Ascending; about 16 cover the tail.

@@ -16,13 +16,13 @@ constexpr std::uint64_t kKept = 16'000;
 class LogTailTest : public testing::Test {
  protected:
   LogTailTest() {
-    EXPECT_TRUE(world_.store().Bootstrap(kTestPartition, {.replica = ReplicaId{1}}, ""));
+    EXPECT_TRUE(world_.store().Bootstrap(kTestStorageId, {.replica = ReplicaId{1}}, ""));
   }
 
   void Append(int count, std::size_t bytes) { Append(count, std::string(bytes, 'x')); }
 
   void Append(int count, const std::string& data) {
-    log::PersistRequest request{.partition = kTestPartition};
+    log::PersistRequest request{.storage_id = kTestStorageId};
     for (int i = 0; i < count; ++i) {
       last_ = last_.Next();
       request.entries.push_back({.lsn = last_, .term = Term{1}, .data = data});
@@ -34,7 +34,7 @@ class LogTailTest : public testing::Test {
   std::size_t BytesAfter(Lsn lsn) {
     std::size_t total = 0;
     EXPECT_TRUE(
-        world_.store().ForEachSize(kTestPartition, lsn.Next(), last_.Next(),
+        world_.store().ForEachSize(kTestStorageId, lsn.Next(), last_.Next(),
                                    [&](std::size_t bytes, std::string_view) { total += bytes; }));
     return total;
   }
@@ -42,7 +42,7 @@ class LogTailTest : public testing::Test {
   log::LogWorld world_;
   std::unique_ptr<env::Strand> strand_ = world_.env().NewStrand();
   Lsn last_ = kBootstrapPosition.lsn;
-  LogTail tail_{kTestPartition, world_.store(), kKept};
+  LogTail tail_{kTestStorageId, world_.store(), kKept};
 };
 
 TEST_F(LogTailTest, KeepsAllOfAShortLog) {
@@ -61,7 +61,7 @@ TEST_F(LogTailTest, KeepsTheWantedBytesAndNotManyMore) {
     }
     EXPECT_LE(kept, kKept + kKept / 8 + 1000);
     if (round % 3 == 0 && before != Lsn{0}) {  // What it has counted may be cut.
-      world_.store().TruncatePrefix(kTestPartition, {.lsn = before, .term = Term{1}});
+      world_.store().TruncatePrefix(kTestStorageId, {.lsn = before, .term = Term{1}});
       world_.env().RunUntilIdle();
     }
   }
@@ -89,7 +89,7 @@ TEST_F(LogTailTest, BeginsAnewWhereTheLogWasCut) {
   EXPECT_EQ(tail_.Before(last_), Lsn{0});
   Append(200, 100);
   const Lsn cut = last_;
-  world_.store().TruncatePrefix(kTestPartition, {.lsn = cut, .term = Term{1}});
+  world_.store().TruncatePrefix(kTestStorageId, {.lsn = cut, .term = Term{1}});
   world_.env().RunUntilIdle();
   Append(10, 100);
 

@@ -67,14 +67,14 @@ class Redo {
 
 // The newest entries up to `applied`, newest first, until they hold what `bounds` wants of a tail.
 // They end early where the log begins, and where an entry is damaged.
-std::vector<consensus::Entry> ReadTail(const log::LogStore& logs, PartitionId partition,
-                                       Lsn applied, const WindowBounds& bounds) {
+std::vector<consensus::Entry> ReadTail(const log::LogStore& logs, StorageId storage_id, Lsn applied,
+                                       const WindowBounds& bounds) {
   std::vector<consensus::Entry> tail;
   std::size_t bytes = 0;
   for (Lsn next = applied; next > kBootstrapPosition.lsn && tail.size() < bounds.tail_entries &&
                            bytes <= bounds.tail_log_bytes;
        next = Lsn{next.value - 1}) {
-    Result<std::vector<consensus::Entry>> read = logs.Read(partition, next, next.Next(), 1);
+    Result<std::vector<consensus::Entry>> read = logs.Read(storage_id, next, next.Next(), 1);
     if (!read) {
       break;
     }
@@ -103,13 +103,13 @@ Status RedoObjects(const TransactionManagerDeps& deps, Recovered& found) {
   QUORATE_TRY(deps.packs->BeginRedo(std::max(found.objects_durable, deps.objects_installed)));
   Redo redo(*deps.packs, deps.objects_installed, found.applied.lsn);
   found.log = QUORATE_TRY(deps.log_store.Load(
-      deps.partition, {.applied = found.applied, .durable = found.objects_durable},
+      deps.storage_id, {.applied = found.applied, .durable = found.objects_durable},
       [&redo](const consensus::Entry& entry) { return redo.Visit(entry); }));
   QUORATE_TRY(CheckReaches(found.log, found));
   if (deps.drop_staged_except) {
     QUORATE_TRY(deps.drop_staged_except(redo.beside_the_log()));
   }
-  deps.logger.Info("partition recovered", {{"partition", deps.partition.value},
+  deps.logger.Info("partition recovered", {{"partition", PartitionOf(deps.storage_id).value},
                                            {"applied", found.applied.lsn.value},
                                            {"objects_durable", found.objects_durable.value},
                                            {"packs_redone", redo.installed()}});
@@ -118,9 +118,9 @@ Status RedoObjects(const TransactionManagerDeps& deps, Recovered& found) {
 
 }  // namespace
 
-std::unique_ptr<ConflictWindow> ReadWindow(const log::LogStore& logs, PartitionId partition,
+std::unique_ptr<ConflictWindow> ReadWindow(const log::LogStore& logs, StorageId storage_id,
                                            Lsn applied, const WindowBounds& bounds) {
-  const std::vector<consensus::Entry> tail = ReadTail(logs, partition, applied, bounds);
+  const std::vector<consensus::Entry> tail = ReadTail(logs, storage_id, applied, bounds);
   auto window = std::make_unique<ConflictWindow>(Lsn{applied.value - tail.size()});
   for (auto at = tail.rbegin(); at != tail.rend(); ++at) {
     const consensus::Entry& entry = *at;
@@ -137,32 +137,32 @@ std::unique_ptr<ConflictWindow> ReadWindow(const log::LogStore& logs, PartitionI
   return window;
 }
 
-Status RedoStoredObjects(PartitionId partition, const log::SettledState& state,
+Status RedoStoredObjects(StorageId storage_id, const log::SettledState& state,
                          const log::LogStore& logs, objects::PackInstaller& packs) {
   QUORATE_TRY(packs.BeginRedo(state.durable));
   Redo redo(packs, state.durable, state.applied.lsn);
-  QUORATE_TRY(logs.Load(partition, state,
+  QUORATE_TRY(logs.Load(storage_id, state,
                         [&redo](const consensus::Entry& entry) { return redo.Visit(entry); }));
   return Ok();
 }
 
 Result<Recovered> Recover(const TransactionManagerDeps& deps, const WindowBounds& bounds) {
   Recovered found;
-  found.applied = QUORATE_TRY(ReadApplied(deps.partition, deps.store));
-  found.objects_durable = QUORATE_TRY(ReadObjectsDurable(deps.partition, deps.store));
-  found.history_hash = QUORATE_TRY(ReadHistoryHash(deps.partition, deps.store));
+  found.applied = QUORATE_TRY(ReadApplied(deps.storage_id, deps.store));
+  found.objects_durable = QUORATE_TRY(ReadObjectsDurable(deps.storage_id, deps.store));
+  found.history_hash = QUORATE_TRY(ReadHistoryHash(deps.storage_id, deps.store));
   if (deps.packs != nullptr) {
     QUORATE_TRY(RedoObjects(deps, found));
   } else {
     // All that it applied is in the store, which keeps its log as well.
     found.log = QUORATE_TRY(deps.log_store.Load(
-        deps.partition, {.applied = found.applied, .durable = found.applied.lsn}));
+        deps.storage_id, {.applied = found.applied, .durable = found.applied.lsn}));
   }
   QUORATE_TRY(CompleteConfigHistory(deps));
-  found.window = ReadWindow(deps.log_store, deps.partition, found.applied.lsn, bounds);
+  found.window = ReadWindow(deps.log_store, deps.storage_id, found.applied.lsn, bounds);
   if (found.window->last_time() == std::chrono::microseconds(0)) {  // The log has no transaction.
     found.window->NoteTime(
-        QUORATE_TRY(ReadNewestTime(deps.partition, found.applied.lsn, deps.store)));
+        QUORATE_TRY(ReadNewestTime(deps.storage_id, found.applied.lsn, deps.store)));
   }
   return found;
 }

@@ -27,11 +27,11 @@ Result<Recovered> Recover(const TransactionManagerDeps& deps, const WindowBounds
 
 // The window of a replica that has applied up to `applied`, read from its log. As much of the tail
 // as the log still has; nothing of it if the log cannot be read, which nobody needs it for.
-std::unique_ptr<ConflictWindow> ReadWindow(const log::LogStore& logs, PartitionId partition,
+std::unique_ptr<ConflictWindow> ReadWindow(const log::LogStore& logs, StorageId storage_id,
                                            Lsn applied, const WindowBounds& bounds);
 
 // Only the objects, for a replica that will not run. Blocks.
-Status RedoStoredObjects(PartitionId partition, const log::SettledState& state,
+Status RedoStoredObjects(StorageId storage_id, const log::SettledState& state,
                          const log::LogStore& logs, objects::PackInstaller& packs);
 
 }  // namespace quorate::txn::internal

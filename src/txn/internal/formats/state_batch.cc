@@ -33,7 +33,7 @@ Result<std::optional<RepositoryInfo>> StateBatch::GetRepository(RepositoryId id)
   if (repository_ != nullptr && repository_->id == id) {
     return std::optional(*repository_);
   }
-  const auto bytes = QUORATE_TRY(store_.Get(Family::kState, RepositoryKey(partition_, id)));
+  const auto bytes = QUORATE_TRY(store_.Get(Family::kState, RepositoryKey(storage_id_, id)));
   if (!bytes) {
     return std::optional<RepositoryInfo>();
   }
@@ -83,10 +83,10 @@ void StateBatch::DropEntry() {
 
 kv::WriteBatch StateBatch::Take() {
   if (position_) {
-    ended_.insert_or_assign(AppliedKey(partition_), EncodePosition(*position_));
+    ended_.insert_or_assign(AppliedKey(storage_id_), EncodePosition(*position_));
   }
   for (auto& [id, info] : ended_repositories_) {
-    ended_.insert_or_assign(RepositoryKey(partition_, id),
+    ended_.insert_or_assign(RepositoryKey(storage_id_, id),
                             info ? std::optional(EncodeRepository(*info)) : std::nullopt);
     if (info) {
       repository_ = std::make_shared<const RepositoryInfo>(*std::move(info));

@@ -23,10 +23,10 @@ namespace quorate::txn::internal {
 class StateBatch {
  public:
   // `store` must outlive it. Write the result of Take() before the next use.
-  StateBatch(PartitionId partition, const kv::Reader& store)
-      : partition_(partition), store_(store) {}
+  StateBatch(StorageId storage_id, const kv::Reader& store)
+      : storage_id_(storage_id), store_(store) {}
 
-  PartitionId partition() const { return partition_; }
+  StorageId storage_id() const { return storage_id_; }
 
   Result<std::optional<std::string>> Get(const std::string& key) const;
   Result<std::optional<RepositoryInfo>> GetRepository(RepositoryId id) const;
@@ -60,7 +60,7 @@ class StateBatch {
 
   static void MoveTo(kv::WriteBatch& batch, Changes& changes);
 
-  const PartitionId partition_;
+  const StorageId storage_id_;
   const kv::Reader& store_;
   // Changes of the ended entries: those before a range delete, the range delete, then the rest.
   kv::WriteBatch first_;

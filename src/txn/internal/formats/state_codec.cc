@@ -418,28 +418,28 @@ std::uint64_t OldestGeneration(Lsn applied) {
   return now > kKept ? now - kKept : 0;
 }
 
-Result<Position> ReadApplied(PartitionId partition, const kv::Reader& reader) {
-  const auto bytes = QUORATE_TRY(reader.Get(kv::Family::kState, AppliedKey(partition)));
+Result<Position> ReadApplied(StorageId storage_id, const kv::Reader& reader) {
+  const auto bytes = QUORATE_TRY(reader.Get(kv::Family::kState, AppliedKey(storage_id)));
   if (!bytes) {
     return kBootstrapPosition;
   }
   return DecodePosition(*bytes);
 }
 
-Result<Lsn> ReadObjectsDurable(PartitionId partition, const kv::Reader& reader) {
-  const auto bytes = QUORATE_TRY(reader.Get(kv::Family::kState, ObjectsDurableKey(partition)));
+Result<Lsn> ReadObjectsDurable(StorageId storage_id, const kv::Reader& reader) {
+  const auto bytes = QUORATE_TRY(reader.Get(kv::Family::kState, ObjectsDurableKey(storage_id)));
   if (!bytes) {
     return kBootstrapPosition.lsn;
   }
   return DecodeLsn(*bytes);
 }
 
-Result<std::chrono::microseconds> ReadNewestTime(PartitionId partition, Lsn applied,
+Result<std::chrono::microseconds> ReadNewestTime(StorageId storage_id, Lsn applied,
                                                  const kv::Reader& reader) {
   std::pair<Lsn, std::int64_t> newest;
   const std::uint64_t oldest = OldestGeneration(applied);
   for (std::uint64_t generation = GenerationOf(applied); newest.second == 0; --generation) {
-    const std::string prefix = TransactionKey(partition, generation, "");
+    const std::string prefix = TransactionKey(storage_id, generation, "");
     const auto it = reader.NewIterator(kv::Family::kState, prefix, PrefixEnd(prefix));
     for (; it->Valid(); it->Next()) {
       const CommittedTransaction transaction = QUORATE_TRY(DecodeTransaction(it->value()));
@@ -466,8 +466,8 @@ Result<std::uint64_t> DecodeHistoryHash(const std::optional<std::string>& bytes)
   return bytes ? ReadBigEndian64(std::string_view(*bytes).substr(1)) : 0;
 }
 
-Result<std::uint64_t> ReadHistoryHash(PartitionId partition, const kv::Reader& reader) {
-  return DecodeHistoryHash(QUORATE_TRY(reader.Get(kv::Family::kState, HistoryHashKey(partition))));
+Result<std::uint64_t> ReadHistoryHash(StorageId storage_id, const kv::Reader& reader) {
+  return DecodeHistoryHash(QUORATE_TRY(reader.Get(kv::Family::kState, HistoryHashKey(storage_id))));
 }
 
 }  // namespace quorate::txn::internal

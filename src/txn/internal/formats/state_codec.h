@@ -62,17 +62,17 @@ constexpr std::uint64_t GenerationOf(Lsn lsn) {
 std::uint64_t OldestGeneration(Lsn applied);
 
 // The applied position that `reader` holds; where groups are bootstrapped if nothing was applied.
-Result<Position> ReadApplied(PartitionId partition, const kv::Reader& reader);
+Result<Position> ReadApplied(StorageId storage_id, const kv::Reader& reader);
 // The LSN up to which objects survive a power cut. Defaults to the position at which groups are
 // bootstrapped.
-Result<Lsn> ReadObjectsDurable(PartitionId partition, const kv::Reader& reader);
+Result<Lsn> ReadObjectsDurable(StorageId storage_id, const kv::Reader& reader);
 std::string EncodeHistoryHash(std::uint64_t hash);
 // 0 without a record.
 Result<std::uint64_t> DecodeHistoryHash(const std::optional<std::string>& bytes);
-Result<std::uint64_t> ReadHistoryHash(PartitionId partition, const kv::Reader& reader);
+Result<std::uint64_t> ReadHistoryHash(StorageId storage_id, const kv::Reader& reader);
 // The time of the newest transaction up to `applied`; 0 if there is none. Reads the transactions of
 // a generation.
-Result<std::chrono::microseconds> ReadNewestTime(PartitionId partition, Lsn applied,
+Result<std::chrono::microseconds> ReadNewestTime(StorageId storage_id, Lsn applied,
                                                  const kv::Reader& reader);
 
 }  // namespace quorate::txn::internal

@@ -110,10 +110,10 @@ TEST(StateCodecTest, AConsumerIsReadAgain) {
   EXPECT_EQ(DecodeConsumer(RepositoryId{1}, "c", bytes).value(), consumer);
   EXPECT_FALSE(DecodeConsumer(RepositoryId{1}, "c", bytes.substr(1)));
   EXPECT_FALSE(DecodeConsumer(RepositoryId{1}, "c", "\x02" + bytes.substr(1)));
-  const auto key = ParseConsumerKey(ConsumerKey(PartitionId{7}, RepositoryId{1}, "c"));
+  const auto key = ParseConsumerKey(ConsumerKey(StorageId{7}, RepositoryId{1}, "c"));
   EXPECT_EQ(key->name, "c");
   EXPECT_EQ(key->repository, RepositoryId{1});
-  EXPECT_FALSE(ParseConsumerKey(ConsumerKey(PartitionId{7}, RepositoryId{1}, "")));
+  EXPECT_FALSE(ParseConsumerKey(ConsumerKey(StorageId{7}, RepositoryId{1}, "")));
 }
 
 TEST(StateCodecTest, ARepositoryIsReadAgain) {
@@ -140,7 +140,7 @@ TEST(StateCodecTest, TheBytesAreThoseOfTheDocument) {
   RefValue value;
   value.id = *git::ObjectId::FromRaw(git::ObjectFormat::kSha1, std::string(20, '\x11'));
 
-  EXPECT_EQ(HexEncode(RefKey(PartitionId{7}, RepositoryId{1}, "refs/heads/main")),
+  EXPECT_EQ(HexEncode(RefKey(StorageId{7}, RepositoryId{1}, "refs/heads/main")),
             "0000000000000007"
             "52"
             "0000000000000001"
@@ -150,7 +150,7 @@ TEST(StateCodecTest, TheBytesAreThoseOfTheDocument) {
 
 TEST(StateKeysTest, HistorySortsNewestFirst) {
   const auto key = [](std::uint64_t lsn, std::uint32_t index) {
-    return HistoryKey(PartitionId{1}, History::kRefs, RepositoryId{1}, Lsn{lsn}, index);
+    return HistoryKey(StorageId{1}, History::kRefs, RepositoryId{1}, Lsn{lsn}, index);
   };
   EXPECT_LT(key(300, 1), key(300, 0));
   EXPECT_LT(key(300, 0), key(299, 7));

@@ -13,57 +13,57 @@ constexpr std::size_t kRefNameAt = kPartitionBytes + kKindBytes + kRepositoryByt
 constexpr std::size_t kUserKeyAt = kPartitionBytes + kKindBytes;
 constexpr std::size_t kHistoryKeyBytes = kRefNameAt + 8 + 4;
 
-std::string KeyOf(PartitionId partition, char kind) {
+std::string KeyOf(StorageId storage_id, char kind) {
   std::string key;
-  AppendBigEndian64(key, partition.value);
+  AppendBigEndian64(key, storage_id.value);
   key += kind;
   return key;
 }
 
-std::string KeyOf(PartitionId partition, char kind, RepositoryId repository) {
-  std::string key = KeyOf(partition, kind);
+std::string KeyOf(StorageId storage_id, char kind, RepositoryId repository) {
+  std::string key = KeyOf(storage_id, kind);
   AppendBigEndian64(key, repository.value);
   return key;
 }
 
 }  // namespace
 
-std::string AppliedKey(PartitionId partition) {
-  return KeyOf(partition, 'A');
+std::string AppliedKey(StorageId storage_id) {
+  return KeyOf(storage_id, 'A');
 }
 
-std::string ObjectsDurableKey(PartitionId partition) {
-  return KeyOf(partition, 'O');
+std::string ObjectsDurableKey(StorageId storage_id) {
+  return KeyOf(storage_id, 'O');
 }
 
-std::string HistoryHashKey(PartitionId partition) {
-  return KeyOf(partition, 'Z');
+std::string HistoryHashKey(StorageId storage_id) {
+  return KeyOf(storage_id, 'Z');
 }
 
-std::string EpochKey(PartitionId partition, std::uint64_t epoch) {
-  std::string key = EpochPrefix(partition);
+std::string EpochKey(StorageId storage_id, std::uint64_t epoch) {
+  std::string key = EpochPrefix(storage_id);
   AppendBigEndian64(key, epoch);
   return key;
 }
 
-std::string EpochPrefix(PartitionId partition) {
-  return KeyOf(partition, 'B');
+std::string EpochPrefix(StorageId storage_id) {
+  return KeyOf(storage_id, 'B');
 }
 
-std::string LfsVersionKey(PartitionId partition) {
-  return KeyOf(partition, 'V');
+std::string LfsVersionKey(StorageId storage_id) {
+  return KeyOf(storage_id, 'V');
 }
 
-std::string LfsUseKey(PartitionId partition) {
-  return KeyOf(partition, 'U');
+std::string LfsUseKey(StorageId storage_id) {
+  return KeyOf(storage_id, 'U');
 }
 
-std::string RepositoryKey(PartitionId partition, RepositoryId repository) {
-  return KeyOf(partition, 'I', repository);
+std::string RepositoryKey(StorageId storage_id, RepositoryId repository) {
+  return KeyOf(storage_id, 'I', repository);
 }
 
-std::string RefKey(PartitionId partition, RepositoryId repository, std::string_view name) {
-  return KeyOf(partition, 'R', repository).append(name);
+std::string RefKey(StorageId storage_id, RepositoryId repository, std::string_view name) {
+  return KeyOf(storage_id, 'R', repository).append(name);
 }
 
 std::string_view RefNameOfKey(std::string_view key) {
@@ -71,16 +71,16 @@ std::string_view RefNameOfKey(std::string_view key) {
   return key.substr(kRefNameAt);
 }
 
-std::string ConfigKey(PartitionId partition, RepositoryId repository, std::string_view name) {
-  return KeyOf(partition, 'C', repository).append(name);
+std::string ConfigKey(StorageId storage_id, RepositoryId repository, std::string_view name) {
+  return KeyOf(storage_id, 'C', repository).append(name);
 }
 
 std::string_view NameOfConfigKey(std::string_view key) {
   return RefNameOfKey(key);  // Both names follow the repository.
 }
 
-std::string UserKey(PartitionId partition, std::string_view key) {
-  return KeyOf(partition, 'K').append(key);
+std::string UserKey(StorageId storage_id, std::string_view key) {
+  return KeyOf(storage_id, 'K').append(key);
 }
 
 std::string_view NameOfUserKey(std::string_view key) {
@@ -89,19 +89,19 @@ std::string_view NameOfUserKey(std::string_view key) {
 }
 
 // Stores complements, because iterators only move forward and readers want the newest event first.
-std::string HistoryKey(PartitionId partition, History history, RepositoryId repository, Lsn lsn,
+std::string HistoryKey(StorageId storage_id, History history, RepositoryId repository, Lsn lsn,
                        std::uint32_t index) {
-  std::string key = HistoryOf(partition, history, repository, lsn);
+  std::string key = HistoryOf(storage_id, history, repository, lsn);
   AppendBigEndian32(key, ~index);
   return key;
 }
 
-std::string HistoryPrefix(PartitionId partition, History history, RepositoryId repository) {
-  return KeyOf(partition, static_cast<char>(history), repository);
+std::string HistoryPrefix(StorageId storage_id, History history, RepositoryId repository) {
+  return KeyOf(storage_id, static_cast<char>(history), repository);
 }
 
-std::string HistoryOf(PartitionId partition, History history, RepositoryId repository, Lsn lsn) {
-  std::string key = HistoryPrefix(partition, history, repository);
+std::string HistoryOf(StorageId storage_id, History history, RepositoryId repository, Lsn lsn) {
+  std::string key = HistoryPrefix(storage_id, history, repository);
   AppendBigEndian64(key, ~lsn.value);
   return key;
 }
@@ -122,26 +122,26 @@ RepositoryId RepositoryOfHistoryKey(std::string_view key) {
   return RepositoryId{ReadBigEndian64(key.substr(8 + 1))};
 }
 
-std::string PushOptionsKey(PartitionId partition, RepositoryId repository, Lsn lsn) {
-  std::string key = PushOptionsPrefix(partition, repository);
+std::string PushOptionsKey(StorageId storage_id, RepositoryId repository, Lsn lsn) {
+  std::string key = PushOptionsPrefix(storage_id, repository);
   AppendBigEndian64(key, lsn.value);
   return key;
 }
 
-std::string PushOptionsPrefix(PartitionId partition, RepositoryId repository) {
-  return KeyOf(partition, 'Q', repository);
+std::string PushOptionsPrefix(StorageId storage_id, RepositoryId repository) {
+  return KeyOf(storage_id, 'Q', repository);
 }
 
-std::string ConfigHistoryBeginKey(PartitionId partition) {
-  return KeyOf(partition, 'H');
+std::string ConfigHistoryBeginKey(StorageId storage_id) {
+  return KeyOf(storage_id, 'H');
 }
 
-std::string ConsumerKey(PartitionId partition, RepositoryId repository, std::string_view name) {
-  return KeyOf(partition, 'P', repository).append(name);
+std::string ConsumerKey(StorageId storage_id, RepositoryId repository, std::string_view name) {
+  return KeyOf(storage_id, 'P', repository).append(name);
 }
 
-std::string ConsumersPrefix(PartitionId partition) {
-  return KeyOf(partition, 'P');
+std::string ConsumersPrefix(StorageId storage_id) {
+  return KeyOf(storage_id, 'P');
 }
 
 Result<ParsedConsumerKey> ParseConsumerKey(std::string_view key) {
@@ -153,19 +153,19 @@ Result<ParsedConsumerKey> ParseConsumerKey(std::string_view key) {
       .name = std::string(key.substr(kRefNameAt))};
 }
 
-std::string TransactionKey(PartitionId partition, std::uint64_t generation, std::string_view id) {
-  std::string key = KeyOf(partition, 'T');
+std::string TransactionKey(StorageId storage_id, std::uint64_t generation, std::string_view id) {
+  std::string key = KeyOf(storage_id, 'T');
   AppendBigEndian64(key, generation);
   return key.append(id);
 }
 
-std::string TransactionsPrefix(PartitionId partition) {
-  return KeyOf(partition, 'T');
+std::string TransactionsPrefix(StorageId storage_id) {
+  return KeyOf(storage_id, 'T');
 }
 
-std::string PartitionPrefix(PartitionId partition) {
+std::string PartitionPrefix(StorageId storage_id) {
   std::string key;
-  AppendBigEndian64(key, partition.value);
+  AppendBigEndian64(key, storage_id.value);
   return key;
 }
 

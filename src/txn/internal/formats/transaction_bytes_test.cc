@@ -38,7 +38,7 @@ RefValue ValueOfByte(char byte) {
 std::unique_ptr<Transaction::State> NewPinnedState(TransactionOptions options = {}) {
   auto state = std::make_unique<Transaction::State>(
       std::move(options), TransactionId{.bytes = std::string(kTransactionIdBytes, 'i')},
-      Snapshot::WithoutView(PartitionId{2}, Lsn{70}), SharedStatus::Pin());
+      Snapshot::WithoutView(StorageId{2}, Lsn{70}), SharedStatus::Pin());
   state->repositories.emplace(kPinned, StagedRepository());
   return state;
 }
@@ -46,7 +46,7 @@ std::unique_ptr<Transaction::State> NewPinnedState(TransactionOptions options = 
 void PinWhole(const Transaction::State& state, const std::string& notation) {
   const std::string bytes = PinnedBytes(notation);
   EXPECT_EQ(HexEncode(EncodeTransaction(state)), HexEncode(bytes));
-  const auto read = DecodeTransaction(PartitionId{2}, bytes);
+  const auto read = DecodeTransaction(StorageId{2}, bytes);
   ASSERT_TRUE(read) << read.error().ToString();
   EXPECT_EQ(HexEncode(EncodeTransaction(**read)), HexEncode(bytes));
 }

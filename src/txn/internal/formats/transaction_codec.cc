@@ -297,7 +297,7 @@ std::string BindToTerm(std::string_view transaction, Term term) {
   return bytes;
 }
 
-Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partition,
+Result<std::unique_ptr<Transaction::State>> DecodeTransaction(StorageId storage_id,
                                                               std::string_view bytes) {
   Term term;
   if (bytes.starts_with(kTermMark)) {
@@ -312,9 +312,9 @@ Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partit
   FieldReader reader(bytes);
   Head head;
   reader(head);
-  auto state = std::make_unique<Transaction::State>(std::move(head.options), std::move(head.id),
-                                                    Snapshot::WithoutView(partition, head.snapshot),
-                                                    SharedStatus::Pin());
+  auto state = std::make_unique<Transaction::State>(
+      std::move(head.options), std::move(head.id), Snapshot::WithoutView(storage_id, head.snapshot),
+      SharedStatus::Pin());
   state->only_in = term;
   state->epoch = epoch;
   VisitStaged(reader, *state);

@@ -22,7 +22,7 @@ std::string EncodeTransaction(const Transaction::State& transaction);
 std::string BindToTerm(std::string_view transaction, Term term);
 
 // kInvalidArgument: the bytes are not a transaction. Discarding the result's packs has no effect.
-Result<std::unique_ptr<Transaction::State>> DecodeTransaction(PartitionId partition,
+Result<std::unique_ptr<Transaction::State>> DecodeTransaction(StorageId storage_id,
                                                               std::string_view bytes);
 
 // A pack that another node, or another owner here, has in quarantine.

@@ -27,7 +27,7 @@ std::unique_ptr<Transaction::State> Staged() {
                          .all_or_nothing = false,
                          .id = {}},
       TransactionId{.bytes = std::string(kTransactionIdBytes, 'i')},
-      Snapshot::WithoutView(PartitionId{2}, Lsn{70}), SharedStatus::Pin());
+      Snapshot::WithoutView(StorageId{2}, Lsn{70}), SharedStatus::Pin());
   StagedRef ref;
   ref.update = {.repository = kTestRepo,
                 .name = "refs/heads/a/b",
@@ -76,7 +76,7 @@ std::unique_ptr<Transaction::State> Staged() {
 
 TEST(TransactionCodecTest, ATransactionComesBackAsItWas) {
   const std::string bytes = EncodeTransaction(*Staged());
-  const auto read = DecodeTransaction(PartitionId{2}, bytes);
+  const auto read = DecodeTransaction(StorageId{2}, bytes);
   ASSERT_TRUE(read) << read.error().ToString();
   const Transaction::State& state = **read;
   EXPECT_EQ(EncodeTransaction(state), bytes);
@@ -95,7 +95,7 @@ TEST(TransactionCodecTest, AForwardedTransactionKeepsItsEpoch) {
   const auto state = Staged();
   state->epoch = 300;
   const auto read =
-      DecodeTransaction(PartitionId{2}, BindToTerm(EncodeTransaction(*state), Term{200}));
+      DecodeTransaction(StorageId{2}, BindToTerm(EncodeTransaction(*state), Term{200}));
   ASSERT_TRUE(read) << read.error().ToString();
   EXPECT_EQ((*read)->epoch, 300U);
   EXPECT_EQ((*read)->only_in, Term{200});
@@ -104,7 +104,7 @@ TEST(TransactionCodecTest, AForwardedTransactionKeepsItsEpoch) {
 TEST(TransactionCodecTest, DamagedBytesAreRefused) {
   const std::string bytes = EncodeTransaction(*Staged());
   for (std::size_t size = 0; size < bytes.size(); ++size) {
-    const auto read = DecodeTransaction(PartitionId{2}, bytes.substr(0, size));
+    const auto read = DecodeTransaction(StorageId{2}, bytes.substr(0, size));
     ASSERT_FALSE(read) << size;
     EXPECT_EQ(read.error().code(), Code::kInvalidArgument);
   }
@@ -114,7 +114,7 @@ TEST(TransactionCodecTest, DamagedBytesAreRefused) {
 TEST(TransactionCodecTest, AChangeOfAnUnknownRepositoryIsRefused) {
   const auto state = Staged();
   state->repositories.clear();
-  EXPECT_FALSE(DecodeTransaction(PartitionId{2}, EncodeTransaction(*state)));
+  EXPECT_FALSE(DecodeTransaction(StorageId{2}, EncodeTransaction(*state)));
 }
 
 TEST(TransactionCodecTest, AnswersKeepTheirData) {

@@ -89,7 +89,7 @@ class Verdicts {
     last_ = world_.position().lsn;
     for (Lsn next = kBootstrapPosition.lsn.Next(); next <= last_;) {
       std::vector<consensus::Entry> read =
-          world_.logs().Read(World::kPartition, next, last_.Next(), kAnyBytes).value();
+          world_.logs().Read(World::kStorageId, next, last_.Next(), kAnyBytes).value();
       for (consensus::Entry& entry : read) {
         next = entry.lsn.Next();
         entries_.push_back(std::move(entry));
@@ -191,7 +191,7 @@ class Verdicts {
 
   std::unique_ptr<ConflictWindow> Restarted() {
     const std::size_t at = prng_.Below(entries_.size());
-    auto window = ReadWindow(world_.logs(), World::kPartition, entries_[at].lsn, bounds_);
+    auto window = ReadWindow(world_.logs(), World::kStorageId, entries_[at].lsn, bounds_);
     for (std::size_t i = at + 1; i < entries_.size(); ++i) {
       Add(*window, entries_[i]);
       Trim(*window, entries_[i].lsn, entries_[i].lsn);

@@ -420,6 +420,7 @@ TransactionManager::ManagerStatus TransactionManager::status() const {
 void TransactionManager::Stop(Callback<> done) {
   status_->SetStopped();
   applied_->EndAllWaits();
+  consumers_->Close();
   deps_.strand.Post([self = shared_from_this(), done = std::move(done)]() mutable {
     self->deps_.strand.AssertCurrent();
     if (self->stop_done_.empty()) {

@@ -223,6 +223,18 @@ TEST_P(ConsumersAloneTest, OperatorsSeeHowFarAConsumerIsBehind) {
   EXPECT_EQ(lag(), 0);
 }
 
+// A request may hold the stopped replica while its copy opens and takes the same gauge.
+TEST_P(ConsumersAloneTest, AStoppedReplicaGivesUpItsGaugeAtOnce) {
+  Start();
+  ASSERT_EQ(Make("slow"), "");
+  Change("one");
+  Sync();
+  const env::Labels labels{{"partition", "7"}, {"consumer", "slow"}};
+  ASSERT_EQ(node().metrics.Value("quorate_consumer_lag_entries", labels), 1);
+  node().manager().Stop([] {});
+  EXPECT_NE(node().metrics.Value("quorate_consumer_lag_entries", labels), 1);
+}
+
 TEST_P(ConsumersAloneTest, OneThatAnEarlierReleaseCutOffStaysSoUntilItIsMadeAgain) {
   Start();
   ASSERT_EQ(Make("c"), "");

@@ -17,6 +17,12 @@ ConsumerGauges::ConsumerGauges(PartitionId partition, env::Metrics& metrics)
 }
 
 ConsumerGauges::~ConsumerGauges() {
+  Close();
+}
+
+void ConsumerGauges::Close() {
+  const MutexLock lock(mutex_);
+  closed_ = true;
   Show({});
 }
 
@@ -26,7 +32,9 @@ Status ConsumerGauges::Update(const Snapshot& snapshot) {
     // If several repositories of the partition have a consumer of this name, the first one counts.
     lags.emplace(consumer.name, QUORATE_TRY(LagOf(consumer, snapshot)));
   }
-  Show(lags);
+  if (const MutexLock lock(mutex_); !closed_) {
+    Show(lags);
+  }
   return Ok();
 }
 

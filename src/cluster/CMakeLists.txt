@@ -47,10 +47,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/local_records.h
     disk/name_record.h
     disk/node_mark.h
-    disk/pack_scanner.h
     disk/replica_size.h
     disk/store_damage.h
-    disk/suspects_file.h
     disk/timed_disks.h
     disk/unsynced_partitions.h
     disk/volume_marks.h
@@ -60,13 +58,13 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/fork_lfs_files.h
     housekeeping/housekeeping.h
     housekeeping/missed_purges.h
-    housekeeping/remember_purged.h
     housekeeping/new_forks.h
     housekeeping/object_tasks.h
-    housekeeping/upkeep_due.h
-    housekeeping/released_packs.h
-    housekeeping/upkeep_sweep.h
     housekeeping/quotas.h
+    housekeeping/released_packs.h
+    housekeeping/remember_purged.h
+    housekeeping/upkeep_due.h
+    housekeeping/upkeep_sweep.h
     internal/node_impl.h
     join_round.h
     joiner.h
@@ -82,8 +80,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/node_health.h
     liveness/objections.h
     liveness/peer_table.h
-    liveness/stale_reads.h
     liveness/rollback_detector.h
+    liveness/stale_reads.h
     meta/catalog.h
     meta/catalog_record.h
     meta/cluster_version.h
@@ -116,8 +114,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/partition_times.h
     partition/reached_lfs_files.h
     partition/released_lfs_files.h
-    partition/unsettled_copies.h
     partition/removal_witness.h
+    partition/unsettled_copies.h
     placement/arrival.h
     placement/balance_plan.h
     placement/balancer.h
@@ -132,8 +130,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/group_table.h
     placement/group_waker.h
     placement/hibernation.h
-    placement/manual_moves.h
     placement/learner_rounds.h
+    placement/manual_moves.h
     placement/member_plan.h
     placement/move_plan.h
     placement/node_commands.h
@@ -160,21 +158,15 @@ quorate_module(cluster COLD SIMULATED_TESTS
     replication/checkpoint_client.h
     replication/checkpoint_copy.h
     replication/checkpoint_source.h
-    replication/damaged_packs.h
     replication/history_comparison.h
-    replication/inventory_audit.h
-    replication/lfs_checks.h
     replication/lfs_copy.h
     replication/lfs_handover.h
-    replication/lfs_inventory.h
     replication/rate_limiter.h
-    replication/replica_checks.h
     replication/replica_gc.h
     replication/replica_provisioner.h
     replication/replica_repair.h
     replication/replica_shrinker.h
     replication/replica_switch.h
-    replication/scrubber.h
     replication/set_aside_replicas.h
     repositories/group_deletion.h
     repositories/open_now.h
@@ -190,6 +182,14 @@ quorate_module(cluster COLD SIMULATED_TESTS
     rpc/transfer_calls.h
     rpc/wait_for_call.h
     rpc/wait_until_current.h
+    scrubbing/damaged_packs.h
+    scrubbing/inventory_audit.h
+    scrubbing/lfs_checks.h
+    scrubbing/lfs_inventory.h
+    scrubbing/pack_scanner.h
+    scrubbing/replica_checks.h
+    scrubbing/scrubber.h
+    scrubbing/suspects_file.h
     status_summary.h
     transfer/pack_orders.h
     transfer/pack_parts.h
@@ -219,9 +219,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/local_records_sizes.cc
     disk/name_record.cc
     disk/node_mark.cc
-    disk/pack_scanner.cc
     disk/replica_size.cc
-    disk/suspects_file.cc
     disk/timed_disks.cc
     disk/unsynced_partitions.cc
     disk/volume_marks.cc
@@ -231,18 +229,18 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/fork_lfs_files.cc
     housekeeping/housekeeping.cc
     housekeeping/missed_purges.cc
-    housekeeping/remember_purged.cc
     housekeeping/new_forks.cc
     housekeeping/object_tasks.cc
-    housekeeping/upkeep_due.cc
-    housekeeping/released_packs.cc
-    housekeeping/upkeep_sweep.cc
     housekeeping/quotas.cc
+    housekeeping/released_packs.cc
+    housekeeping/remember_purged.cc
+    housekeeping/upkeep_due.cc
+    housekeeping/upkeep_sweep.cc
     join_round.cc
     joiner.cc
     liveness/absence_watch.cc
-    liveness/detour_links.cc
     liveness/clock_watch.cc
+    liveness/detour_links.cc
     liveness/handicap_judge.cc
     liveness/health_report.cc
     liveness/leader_contact.cc
@@ -252,8 +250,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/node_health.cc
     liveness/objections.cc
     liveness/peer_table.cc
-    liveness/stale_reads.cc
     liveness/rollback_detector.cc
+    liveness/stale_reads.cc
     meta/catalog.cc
     meta/catalog_record.cc
     meta/cluster_version.cc
@@ -290,13 +288,13 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/partition_group.cc
     partition/partition_lfs.cc
     partition/partition_prune.cc
-    partition/unsettled_copies.cc
     partition/partition_quiescence.cc
     partition/partition_storage.cc
     partition/partition_usage.cc
     partition/reached_lfs_files.cc
     partition/released_lfs_files.cc
     partition/removal_witness.cc
+    partition/unsettled_copies.cc
     placement/arrival.cc
     placement/balance_plan.cc
     placement/balancer.cc
@@ -311,8 +309,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/group_table.cc
     placement/group_waker.cc
     placement/hibernation.cc
-    placement/manual_moves.cc
     placement/learner_rounds.cc
+    placement/manual_moves.cc
     placement/member_plan.cc
     placement/move_plan.cc
     placement/node_commands.cc
@@ -339,20 +337,14 @@ quorate_module(cluster COLD SIMULATED_TESTS
     replication/checkpoint_client.cc
     replication/checkpoint_copy.cc
     replication/checkpoint_source.cc
-    replication/damaged_packs.cc
     replication/history_comparison.cc
-    replication/inventory_audit.cc
-    replication/lfs_checks.cc
     replication/lfs_copy.cc
     replication/lfs_handover.cc
-    replication/lfs_inventory.cc
-    replication/replica_checks.cc
     replication/replica_gc.cc
     replication/replica_provisioner.cc
     replication/replica_repair.cc
     replication/replica_shrinker.cc
     replication/replica_switch.cc
-    replication/scrubber.cc
     replication/set_aside_replicas.cc
     repositories/group_deletion.cc
     repositories/replica_locator.cc
@@ -362,6 +354,14 @@ quorate_module(cluster COLD SIMULATED_TESTS
     repositories/repositories_unchanged.cc
     repositories/unfinished_names.cc
     rpc/rpc_server.cc
+    scrubbing/damaged_packs.cc
+    scrubbing/inventory_audit.cc
+    scrubbing/lfs_checks.cc
+    scrubbing/lfs_inventory.cc
+    scrubbing/pack_scanner.cc
+    scrubbing/replica_checks.cc
+    scrubbing/scrubber.cc
+    scrubbing/suspects_file.cc
     status_summary.cc
     transfer/pack_orders.cc
     transfer/pack_parts.cc
@@ -404,7 +404,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/disk_stall_detector_test.cc
     disk/leftover_sweep_test.cc
     disk/local_records_test.cc
-    disk/suspects_file_test.cc
     disk/unsynced_partitions_test.cc
     disk/volume_marks_test.cc
     disk/volumes_test.cc
@@ -416,8 +415,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/node_capacity_test.cc
     liveness/node_health_test.cc
     liveness/peer_table_test.cc
-    liveness/stale_reads_test.cc
     liveness/rollback_detector_test.cc
+    liveness/stale_reads_test.cc
     meta/catalog_test.cc
     meta/key_watch_test.cc
     meta/node_table_test.cc
@@ -448,9 +447,10 @@ quorate_module(cluster COLD SIMULATED_TESTS
     recovery/recovery_test.cc
     replication/checkpoint_source_test.cc
     replication/rate_limiter_test.cc
-    replication/replica_checks_test.cc
     replication/replica_switch_test.cc
     rpc/calls_test.cc
+    scrubbing/replica_checks_test.cc
+    scrubbing/suspects_file_test.cc
     transfer/state_file_test.cc
     transfer/transfer_test.cc
   TEST_DEPS env_testing git_testing kv_testing log_testing peer_testing proto

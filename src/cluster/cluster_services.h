@@ -43,15 +43,15 @@
 #include "cluster/replication/catalog_notices.h"
 #include "cluster/replication/checkpoint_source.h"
 #include "cluster/replication/history_comparison.h"
-#include "cluster/replication/replica_checks.h"
 #include "cluster/replication/replica_gc.h"
 #include "cluster/replication/replica_provisioner.h"
 #include "cluster/replication/replica_repair.h"
 #include "cluster/replication/replica_shrinker.h"
-#include "cluster/replication/scrubber.h"
 #include "cluster/replication/set_aside_replicas.h"
 #include "cluster/repositories/group_deletion.h"
 #include "cluster/repositories/replica_locator.h"
+#include "cluster/scrubbing/replica_checks.h"
+#include "cluster/scrubbing/scrubber.h"
 
 namespace quorate::cluster {
 

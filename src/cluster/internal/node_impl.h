@@ -48,11 +48,11 @@
 #include "cluster/partition/partition_registry.h"
 #include "cluster/process_probe.h"
 #include "cluster/recovery/live_recovery.h"
-#include "cluster/replication/lfs_inventory.h"
-#include "cluster/replication/replica_checks.h"
-#include "cluster/replication/scrubber.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/repositories/unfinished_names.h"
+#include "cluster/scrubbing/lfs_inventory.h"
+#include "cluster/scrubbing/replica_checks.h"
+#include "cluster/scrubbing/scrubber.h"
 
 namespace quorate::cluster {
 

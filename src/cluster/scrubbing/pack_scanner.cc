@@ -1,4 +1,4 @@
-#include "cluster/disk/pack_scanner.h"
+#include "cluster/scrubbing/pack_scanner.h"
 
 #include <fmt/format.h>
 

@@ -1,4 +1,4 @@
-#include "cluster/replication/scrubber.h"
+#include "cluster/scrubbing/scrubber.h"
 
 #include <fmt/format.h>
 

@@ -13,7 +13,7 @@
 // damaged pack. After the first repair, DamagedPacks replaces the other links.
 // A third PackScanner reads the rest of the family at the usual rate.
 //
-// Suspects and verdicts are durable (disk/suspects_file.h). A verdict lasts until a check finds the replica whole, or
+// Suspects and verdicts are durable (scrubbing/suspects_file.h). A verdict lasts until a check finds the replica whole, or
 // its data is deleted. After a start, Confirm() checks each suspect again.
 //
 // Scan(), ScanFamilies(), Confirm() and Examine() are each for one thread at a time, and block. The rest is safe from any thread.
@@ -35,15 +35,15 @@
 #include "cluster/common/finding.h"
 #include "cluster/common/node_options.h"
 #include "cluster/disk/local_records.h"
-#include "cluster/disk/pack_scanner.h"
 #include "cluster/disk/store_damage.h"
-#include "cluster/disk/suspects_file.h"
 #include "cluster/meta/catalog.h"
-#include "cluster/replication/damaged_packs.h"
-#include "cluster/replication/inventory_audit.h"
-#include "cluster/replication/replica_checks.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/rpc_server.h"
+#include "cluster/scrubbing/damaged_packs.h"
+#include "cluster/scrubbing/inventory_audit.h"
+#include "cluster/scrubbing/pack_scanner.h"
+#include "cluster/scrubbing/replica_checks.h"
+#include "cluster/scrubbing/suspects_file.h"
 
 namespace quorate::cluster {
 

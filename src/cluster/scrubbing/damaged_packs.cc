@@ -1,4 +1,4 @@
-#include "cluster/replication/damaged_packs.h"
+#include "cluster/scrubbing/damaged_packs.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "cluster/replication/inventory_audit.h"
+#include "cluster/scrubbing/inventory_audit.h"
 
 #include <algorithm>
 #include <memory>

@@ -1,4 +1,4 @@
-#include "cluster/replication/lfs_inventory.h"
+#include "cluster/scrubbing/lfs_inventory.h"
 
 #include <fmt/format.h>
 

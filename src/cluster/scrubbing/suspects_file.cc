@@ -1,4 +1,4 @@
-#include "cluster/disk/suspects_file.h"
+#include "cluster/scrubbing/suspects_file.h"
 
 #include <fmt/format.h>
 

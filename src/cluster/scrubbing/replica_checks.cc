@@ -1,4 +1,4 @@
-#include "cluster/replication/replica_checks.h"
+#include "cluster/scrubbing/replica_checks.h"
 
 #include <fmt/format.h>
 
@@ -9,13 +9,13 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_calls.h"
-#include "cluster/replication/inventory_audit.h"
-#include "cluster/replication/lfs_checks.h"
 #include "cluster/replication/replica_repair.h"
 #include "cluster/repositories/open_now.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/rpc/wait_until_current.h"
+#include "cluster/scrubbing/inventory_audit.h"
+#include "cluster/scrubbing/lfs_checks.h"
 #include "env/wait.h"
 #include "txn/git_view.h"
 

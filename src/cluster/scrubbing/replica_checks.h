@@ -30,13 +30,13 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/repository.h"
-#include "cluster/disk/suspects_file.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/rpc_server.h"
 #include "cluster/rpc/wait_for_call.h"
+#include "cluster/scrubbing/suspects_file.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {

@@ -1,4 +1,4 @@
-#include "cluster/replication/replica_checks.h"
+#include "cluster/scrubbing/replica_checks.h"
 
 #include <gtest/gtest.h>
 

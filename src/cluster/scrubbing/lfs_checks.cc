@@ -1,4 +1,4 @@
-#include "cluster/replication/lfs_checks.h"
+#include "cluster/scrubbing/lfs_checks.h"
 
 #include <fmt/format.h>
 

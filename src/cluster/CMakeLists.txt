@@ -119,7 +119,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/arrival.h
     placement/balance_plan.h
     placement/balancer.h
-    placement/catch_up.h
     placement/chosen_leaders.h
     placement/creators.h
     placement/departures.h
@@ -128,8 +127,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/group_debt.h
     placement/group_plan.h
     placement/group_table.h
-    placement/group_waker.h
-    placement/hibernation.h
     placement/learner_rounds.h
     placement/manual_moves.h
     placement/member_plan.h
@@ -190,6 +187,9 @@ quorate_module(cluster COLD SIMULATED_TESTS
     scrubbing/replica_checks.h
     scrubbing/scrubber.h
     scrubbing/suspects_file.h
+    sleep/catch_up.h
+    sleep/group_waker.h
+    sleep/hibernation.h
     status_summary.h
     transfer/pack_orders.h
     transfer/pack_parts.h
@@ -298,7 +298,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/arrival.cc
     placement/balance_plan.cc
     placement/balancer.cc
-    placement/catch_up.cc
     placement/chosen_leaders.cc
     placement/creators.cc
     placement/departures.cc
@@ -307,8 +306,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/group_debt.cc
     placement/group_plan.cc
     placement/group_table.cc
-    placement/group_waker.cc
-    placement/hibernation.cc
     placement/learner_rounds.cc
     placement/manual_moves.cc
     placement/member_plan.cc
@@ -362,6 +359,9 @@ quorate_module(cluster COLD SIMULATED_TESTS
     scrubbing/replica_checks.cc
     scrubbing/scrubber.cc
     scrubbing/suspects_file.cc
+    sleep/catch_up.cc
+    sleep/group_waker.cc
+    sleep/hibernation.cc
     status_summary.cc
     transfer/pack_orders.cc
     transfer/pack_parts.cc

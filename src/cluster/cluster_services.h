@@ -27,11 +27,8 @@
 #include "cluster/partition/lagging_replicas.h"
 #include "cluster/placement/arrival.h"
 #include "cluster/placement/balancer.h"
-#include "cluster/placement/catch_up.h"
 #include "cluster/placement/creators.h"
 #include "cluster/placement/descriptor_publisher.h"
-#include "cluster/placement/group_waker.h"
-#include "cluster/placement/hibernation.h"
 #include "cluster/placement/manual_moves.h"
 #include "cluster/placement/placement.h"
 #include "cluster/placement/removal_waits.h"
@@ -52,6 +49,9 @@
 #include "cluster/repositories/replica_locator.h"
 #include "cluster/scrubbing/replica_checks.h"
 #include "cluster/scrubbing/scrubber.h"
+#include "cluster/sleep/catch_up.h"
+#include "cluster/sleep/group_waker.h"
+#include "cluster/sleep/hibernation.h"
 
 namespace quorate::cluster {
 

@@ -28,9 +28,9 @@
 #include "base/result.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/liveness/mutual_reach.h"
-#include "cluster/placement/catch_up.h"
 #include "cluster/placement/group_debt.h"
 #include "cluster/placement/takeover.h"
+#include "cluster/sleep/catch_up.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {

@@ -1,4 +1,4 @@
-#include "cluster/placement/hibernation.h"
+#include "cluster/sleep/hibernation.h"
 
 #include <absl/cleanup/cleanup.h>
 

@@ -1,4 +1,4 @@
-#include "cluster/placement/group_waker.h"
+#include "cluster/sleep/group_waker.h"
 
 #include <algorithm>
 #include <iterator>

@@ -1,4 +1,4 @@
-#include "cluster/placement/catch_up.h"
+#include "cluster/sleep/catch_up.h"
 
 #include <chrono>
 #include <optional>

@@ -68,12 +68,10 @@ quorate_module(cluster COLD SIMULATED_TESTS
     internal/node_impl.h
     join_round.h
     joiner.h
-    liveness/absence_watch.h
     liveness/accepted_links.h
     liveness/clock_watch.h
     liveness/handicap_judge.h
     liveness/health_report.h
-    liveness/leader_contact.h
     liveness/mutual_reach.h
     liveness/node_addresses.h
     liveness/node_capacity.h
@@ -81,7 +79,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/objections.h
     liveness/peer_table.h
     liveness/rollback_detector.h
-    liveness/stale_reads.h
     meta/catalog.h
     meta/catalog_record.h
     meta/cluster_version.h
@@ -116,7 +113,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/released_lfs_files.h
     partition/removal_witness.h
     partition/unsettled_copies.h
-    placement/arrival.h
     placement/balance_plan.h
     placement/balancer.h
     placement/chosen_leaders.h
@@ -124,7 +120,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/departures.h
     placement/descriptor_publisher.h
     placement/first_members.h
-    placement/group_debt.h
     placement/group_plan.h
     placement/group_table.h
     placement/learner_rounds.h
@@ -142,6 +137,11 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/takeover.h
     process_probe.h
     raft_router.h
+    readiness/absence_watch.h
+    readiness/arrival.h
+    readiness/group_debt.h
+    readiness/leader_contact.h
+    readiness/stale_reads.h
     recovery/damaged_log.h
     recovery/disk_repair.h
     recovery/history.h
@@ -238,12 +238,10 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/upkeep_sweep.cc
     join_round.cc
     joiner.cc
-    liveness/absence_watch.cc
     liveness/clock_watch.cc
     liveness/detour_links.cc
     liveness/handicap_judge.cc
     liveness/health_report.cc
-    liveness/leader_contact.cc
     liveness/mutual_reach.cc
     liveness/node_addresses.cc
     liveness/node_capacity.cc
@@ -251,7 +249,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/objections.cc
     liveness/peer_table.cc
     liveness/rollback_detector.cc
-    liveness/stale_reads.cc
     meta/catalog.cc
     meta/catalog_record.cc
     meta/cluster_version.cc
@@ -295,7 +292,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/released_lfs_files.cc
     partition/removal_witness.cc
     partition/unsettled_copies.cc
-    placement/arrival.cc
     placement/balance_plan.cc
     placement/balancer.cc
     placement/chosen_leaders.cc
@@ -303,7 +299,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/departures.cc
     placement/descriptor_publisher.cc
     placement/first_members.cc
-    placement/group_debt.cc
     placement/group_plan.cc
     placement/group_table.cc
     placement/learner_rounds.cc
@@ -321,6 +316,11 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/takeover.cc
     process_probe.cc
     raft_router.cc
+    readiness/absence_watch.cc
+    readiness/arrival.cc
+    readiness/group_debt.cc
+    readiness/leader_contact.cc
+    readiness/stale_reads.cc
     recovery/damaged_log.cc
     recovery/disk_repair.cc
     recovery/history.cc
@@ -409,14 +409,11 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/volumes_test.cc
     housekeeping/prune_test.cc
     join_round_test.cc
-    liveness/absence_watch_test.cc
-    liveness/leader_contact_test.cc
     liveness/mutual_reach_test.cc
     liveness/node_capacity_test.cc
     liveness/node_health_test.cc
     liveness/peer_table_test.cc
     liveness/rollback_detector_test.cc
-    liveness/stale_reads_test.cc
     meta/catalog_test.cc
     meta/key_watch_test.cc
     meta/node_table_test.cc
@@ -432,7 +429,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     partition/pack_copies_test.cc
     placement/balance_plan_test.cc
     placement/creators_test.cc
-    placement/group_debt_test.cc
     placement/group_plan_test.cc
     placement/learner_rounds_test.cc
     placement/member_plan_test.cc
@@ -440,6 +436,10 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/relief_test.cc
     placement/replica_sizes_test.cc
     placement/room_forecast_test.cc
+    readiness/absence_watch_test.cc
+    readiness/group_debt_test.cc
+    readiness/leader_contact_test.cc
+    readiness/stale_reads_test.cc
     recovery/damaged_log_test.cc
     recovery/history_test.cc
     recovery/live_recovery_test.cc

@@ -193,7 +193,7 @@ class Node {
   Status CheckContact() const;
   // Whether a load balancer should send clients here. It also fails if they would be refused for another reason.
   Status CheckReady() const;
-  // kUnavailable, with what it waits for, until the node has caught up once since its start (placement/arrival.h).
+  // kUnavailable, with what it waits for, until the node has caught up once since its start (readiness/arrival.h).
   Status CheckCaughtUp() const;
   enum class Membership : std::uint8_t { kStays, kLeaves, kRemoved };
   Membership FindMembership() const;

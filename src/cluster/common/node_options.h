@@ -101,7 +101,7 @@ struct NodeOptions {
   std::chrono::milliseconds replace_after = std::chrono::minutes(10);
   // Of all copies of partitions to this node together. 0: no limit.
   std::uint64_t copy_bytes_per_second = 0;
-  // Reads are served for so long after the node has lost a majority (liveness/stale_reads.h).
+  // Reads are served for so long after the node has lost a majority (readiness/stale_reads.h).
   std::chrono::seconds stale_reads{0};
   // All packs are read against their checksums so often (0: never), and so fast.
   std::chrono::microseconds scrub_interval = std::chrono::weeks(1);

@@ -132,7 +132,7 @@ class LocalRecords {
   Result<std::optional<PartitionId>> ReadFirstStart() const;
   Status ForgetFirstStart();  // Durable when it returns.
 
-  // This node has not caught up since it joined (placement/arrival.h). Unsynced: write it before the identity.
+  // This node has not caught up since it joined (readiness/arrival.h). Unsynced: write it before the identity.
   Result<bool> IsArriving() const;
   Status SaveArriving(const NodeIdentity& identity);
   Status ForgetArriving();

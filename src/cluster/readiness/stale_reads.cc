@@ -1,4 +1,4 @@
-#include "cluster/liveness/stale_reads.h"
+#include "cluster/readiness/stale_reads.h"
 
 #include <algorithm>
 #include <cstddef>

@@ -1,4 +1,4 @@
-#include "cluster/placement/arrival.h"
+#include "cluster/readiness/arrival.h"
 
 #include <fmt/format.h>
 

@@ -28,8 +28,8 @@
 #include "base/result.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/liveness/mutual_reach.h"
-#include "cluster/placement/group_debt.h"
 #include "cluster/placement/takeover.h"
+#include "cluster/readiness/group_debt.h"
 #include "cluster/sleep/catch_up.h"
 #include "env/wait.h"
 

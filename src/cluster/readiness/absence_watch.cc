@@ -1,4 +1,4 @@
-#include "cluster/liveness/absence_watch.h"
+#include "cluster/readiness/absence_watch.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "cluster/liveness/leader_contact.h"
+#include "cluster/readiness/leader_contact.h"
 
 #include <gtest/gtest.h>
 

@@ -12,7 +12,7 @@
 #include "access/access_table.h"
 #include "base/callback.h"
 #include "base/mutex.h"
-#include "cluster/liveness/leader_contact.h"
+#include "cluster/readiness/leader_contact.h"
 #include "env/clock.h"
 
 namespace quorate::cluster {

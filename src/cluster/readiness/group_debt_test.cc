@@ -1,4 +1,4 @@
-#include "cluster/placement/group_debt.h"
+#include "cluster/readiness/group_debt.h"
 
 #include <gtest/gtest.h>
 

@@ -2,6 +2,7 @@ find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 quorate_module(cluster COLD SIMULATED_TESTS
   HEADERS
+    clock/clock_watch.h
     cluster_admin.h
     cluster_services.h
     cluster_status.h
@@ -69,7 +70,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     join_round.h
     joiner.h
     liveness/accepted_links.h
-    liveness/clock_watch.h
     liveness/handicap_judge.h
     liveness/health_report.h
     liveness/mutual_reach.h
@@ -197,6 +197,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     transfer/transfer.h
     transfer/transfer_windows.h
   SOURCES
+    clock/clock_watch.cc
     cluster_admin.cc
     cluster_services.cc
     cluster_status.cc
@@ -238,7 +239,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/upkeep_sweep.cc
     join_round.cc
     joiner.cc
-    liveness/clock_watch.cc
     liveness/detour_links.cc
     liveness/handicap_judge.cc
     liveness/health_report.cc

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "cluster/clock/clock_watch.h"
 #include "cluster/disk/data_directory.h"
-#include "cluster/liveness/clock_watch.h"
 #include "cluster/meta/running_time.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"

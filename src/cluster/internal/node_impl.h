@@ -13,6 +13,7 @@
 
 #include "base/check.h"
 #include "base/mutex.h"
+#include "cluster/clock/clock_watch.h"
 #include "cluster/cluster_status.h"
 #include "cluster/common/change_journal.h"
 #include "cluster/common/node_events.h"
@@ -34,7 +35,6 @@
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/housekeeping/released_packs.h"
 #include "cluster/housekeeping/upkeep_sweep.h"
-#include "cluster/liveness/clock_watch.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
 #include "cluster/meta/key_watch.h"

@@ -1,4 +1,4 @@
-#include "cluster/liveness/clock_watch.h"
+#include "cluster/clock/clock_watch.h"
 
 #include <fmt/format.h>
 

@@ -11,7 +11,7 @@ namespace quorate::gitlab {
 
 // Makes the record unless it exists, and returns when this node knows it. Blocks.
 //   kConflict      other repositories have names that begin like those of the storage
-//   kUnavailable   the cluster has no majority, or a node runs an earlier release
+//   kUnavailable   the cluster has no majority
 Status EnsureStorage(cluster::Node& node, env::Random& random, const std::string& storage);
 
 }  // namespace quorate::gitlab

@@ -39,7 +39,7 @@ std::string ChooseHead(const RefListing& source, const StoredRepository& stored)
   for (const auto& [name, id] : source.refs) {
     names.emplace_back(name);
   }
-  // An earlier release has copied it. A repeated import must not fail for that difference.
+  // A stored HEAD may be a copy of the source's that names no branch. A repeated import must not fail for that.
   const bool was_copied = stored.head == source.head &&
                           !stored.refs.contains(source.head.substr(kSymbolicPrefix.size()));
   const bool stays = stored.head_changed_here ||

@@ -25,7 +25,6 @@ Status Put(ApiClient& client, const RepoConfigArguments& arguments,
     PrintRemarks(QUORATE_TRY(ChangeVariables(client, arguments.name, Json::array({request}))));
     return Ok();
   }
-  // The first releases have only this route.
   const std::string target =
       fmt::format("{}/{}", ConfigPath(arguments.name), EncodePathSegments(arguments.variable));
   PrintRemarks(QUORATE_TRY(Ask(client, "PUT", target, request.dump())));

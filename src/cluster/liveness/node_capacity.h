@@ -68,7 +68,7 @@ class NodeCapacity {
   // Answers the call kFreeSpace.
   std::string Answer() const { return EncodeFields(Here()); }
 
-  // This node, and the others as they were heard last. Those of earlier releases say nothing.
+  // Returns the space of this node, and that of the others as they last reported it.
   NodeSpaceMap List() const;
 
   // Answers the calls of other nodes from now on.

@@ -179,6 +179,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     rpc/transfer_calls.h
     rpc/wait_for_call.h
     rpc/wait_until_current.h
+    scanner/replica_queue.h
+    scanner/replica_scanner.h
     scrubbing/damaged_packs.h
     scrubbing/inventory_audit.h
     scrubbing/lfs_checks.h
@@ -351,6 +353,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     repositories/repositories_unchanged.cc
     repositories/unfinished_names.cc
     rpc/rpc_server.cc
+    scanner/replica_queue.cc
+    scanner/replica_scanner.cc
     scrubbing/damaged_packs.cc
     scrubbing/inventory_audit.cc
     scrubbing/lfs_checks.cc
@@ -449,6 +453,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     replication/rate_limiter_test.cc
     replication/replica_switch_test.cc
     rpc/calls_test.cc
+    scanner/replica_queue_test.cc
     scrubbing/replica_checks_test.cc
     scrubbing/suspects_file_test.cc
     transfer/state_file_test.cc

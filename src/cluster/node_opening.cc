@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 #include "access/reserved_names.h"
@@ -48,7 +49,8 @@ Status Node::Impl::Open() {
                 }
               },
           .check_not_reserved =
-              [this](const std::string& name) { return access::CheckNotReserved(access_, name); }});
+              [this](const std::string& name) { return access::CheckNotReserved(access_, name); },
+          .changed = [this](PartitionId id) { changed_->Add(id); }});
   QUORATE_TRY(OpenIdentity());
   QUORATE_TRY(OpenMeta());
   env_.wall.Start();
@@ -269,6 +271,9 @@ Status Node::Impl::StartMeta() {
                if (others_ != nullptr) {
                  others_->OnKey(update.key, update.value);
                }
+               if (const auto described = Descriptors::PartitionOfKey(update.key)) {
+                 changed_->Add(*described);
+               }
              }
            },
        .give_up = give_up_.get_token()},
@@ -298,6 +303,22 @@ txn::TransactionManagerOptions Node::Impl::TransactionOptionsOfRepositories() co
     options.pace = others_->pace();
   }
   return options;
+}
+
+ScannedReplica Node::Impl::ReadReplica(PartitionId partition) const {
+  ScannedReplica replica{.partition = partition, .storage_id = records_->StoredAs(partition)};
+  auto named = catalog_->FindNamed(partition);
+  if (!named || named->second.state == CatalogRecord::State::kDeleting) {
+    return replica;
+  }
+  std::tie(replica.name, replica.record) = *std::move(named);
+  replica.member = stores_->logs->FindMember(replica.storage_id);
+  replica.members = replica.member ? consensus::ConfState::Decode(replica.member->conf_state)
+                                   : replica.member.error();
+  if (replica.is_here()) {
+    replica.snapshot = txn::Snapshot::Take(replica.storage_id, *stores_->store);
+  }
+  return replica;
 }
 
 Status Node::Impl::OpenRepositories() {
@@ -350,6 +371,7 @@ Status Node::Impl::OpenRepositories() {
                 sweep_->LeaveAlone(storage_id);
                 replica_changes_->Add(PartitionOf(storage_id));
               },
+          .on_changed = [this](PartitionId id) { changed_->Add(id); },
           .on_leaving = [this](PartitionId id) { released_packs_->NoteLeaving(id); },
           .on_replaced = [this] { MarkVolumes(); },
           .links = others_ == nullptr ? nullptr : others_->links(),

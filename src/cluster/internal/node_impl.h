@@ -50,6 +50,7 @@
 #include "cluster/recovery/live_recovery.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/repositories/unfinished_names.h"
+#include "cluster/scanner/replica_queue.h"
 #include "cluster/scrubbing/lfs_inventory.h"
 #include "cluster/scrubbing/replica_checks.h"
 #include "cluster/scrubbing/scrubber.h"
@@ -158,6 +159,7 @@ class Node::Impl {
   Status DropLeftovers();
   Status DropStrays();
   Status OpenRepositories();
+  ScannedReplica ReadReplica(PartitionId partition) const;
   void UseVersion(std::uint32_t version);
   txn::TransactionManagerOptions TransactionOptionsOfRepositories() const;
   void StartTasks();
@@ -217,6 +219,20 @@ class Node::Impl {
   const std::shared_ptr<StoreDamage> store_damage_ = std::make_shared<StoreDamage>(env_.clock);
   // The replicas that were created, opened or destroyed, or whose stored members have changed.
   const std::shared_ptr<ChangeJournal> replica_changes_ = std::make_shared<ChangeJournal>();
+  const std::shared_ptr<ChangedReplicas> changed_ = std::make_shared<ChangedReplicas>();
+  ReplicaScanner scanner_{{.clock = env_.clock,
+                           .changed = *changed_,
+                           .list_after =
+                               [this](PartitionId after, std::size_t count) {
+                                 return catalog_->ListPartitionsAfter(after, count);
+                               },
+                           .read = std::bind_front(&Impl::ReadReplica, this)}};
+  const ReplicaQueue::Deps queues_{
+      .clock = env_.clock,
+      .metrics = env_.metrics,
+      .scanner = scanner_,
+      .is_deleted = [this](PartitionId id) { return catalog_->IsDeleted(id); },
+      .open = [this](PartitionId id, FindDone done) { repositories_->Open(id, std::move(done)); }};
   std::shared_ptr<const NodeStores> stores_;
   const kv::WriteNumbers* writes_ = nullptr;  // Of the store in stores_.
   std::unique_ptr<LocalRecords> records_;

@@ -312,9 +312,11 @@ void Catalog::ApplyOther(const txn::KeyUpdate& update) {
 void Catalog::SetAt(Lsn lsn, const std::string& name, const std::optional<CatalogRecord>& record) {
   if (const auto before = records_.find(name); before != records_.end()) {
     changes_.Add(before->second.partition, lsn.value);
+    observer_.changed(before->second.partition);
   }
   if (record) {
     changes_.Add(record->partition, lsn.value);
+    observer_.changed(record->partition);
   }
   Set(name, record);
 }
@@ -430,6 +432,13 @@ std::optional<std::string> Catalog::FindName(PartitionId partition) const {
   const MutexLock lock(mutex_);
   const auto found = names_.find(partition);
   return found == names_.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool Catalog::IsDeleted(PartitionId partition) const {
+  const MutexLock lock(mutex_);
+  const auto found = names_.find(partition);
+  return found == names_.end() ||
+         records_.at(found->second).state == CatalogRecord::State::kDeleting;
 }
 
 std::vector<std::pair<std::string, CatalogRecord>> Catalog::List() const {

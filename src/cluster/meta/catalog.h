@@ -83,6 +83,8 @@ class Catalog {
     std::function<void(PartitionId)> renamed;
     // Asked before a free name is given away. An error refuses it.
     std::function<Status(const std::string&)> check_not_reserved{};
+    // Reports each change of a record, also one by this node. The catalog's mutex is held.
+    std::function<void(PartitionId)> changed = [](PartitionId) {};
   };
 
   // `strand` outlives it and may block: changes are staged on it.
@@ -107,6 +109,8 @@ class Catalog {
   std::optional<CatalogRecord> Find(PartitionId partition) const;
   // The present name.
   std::optional<std::string> FindName(PartitionId partition) const;
+  // Returns true from the beginning of a deletion, and for a partition that has no record.
+  bool IsDeleted(PartitionId partition) const;
   // In the order of names.
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
   // At most `count` of them, for a caller that goes through all in several steps.

@@ -232,6 +232,7 @@ void Repositories::StartClosing(PartitionId id, Slot& slot, std::function<void()
       closed_in_order_.emplace(last.any, partition->id());
       last.led = led ? last.any : last.led;
     }
+    options_.on_changed(id);
     Forget(id);
   });
 }
@@ -343,6 +344,7 @@ Status Repositories::UseVolumeOf(const std::string& root) {
 
 void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDone done) {
   const StorageId storage_id = records_.StoredAs(record.partition);
+  options_.on_changed(record.partition);
   if (options_.on_opening) {
     options_.on_opening(storage_id);
   }

@@ -55,6 +55,8 @@ struct RepositoriesOptions {
   std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
   // Called before anything of a partition is touched.
   std::function<void(StorageId)> on_opening{};
+  // Called before a replica is opened, and after it was closed.
+  std::function<void(PartitionId)> on_changed = [](PartitionId) {};
   // Called before a replica is removed, perhaps with a mutex held.
   std::function<void(PartitionId)> on_leaving = [](PartitionId) {};
   // Called before data is removed that a copy has replaced. May block.

@@ -1,0 +1,127 @@
+// ReplicaQueue runs one kind of background work on the replicas of this node. Its job only says which replicas are due, and
+// processes one. The queue gets the replicas from the ReplicaScanner, and owns their order, the pace, the pause after a
+// failure, the limit on open replicas, and the metrics.
+//
+// An entry ends when its replica leaves this node, and running work is cancelled then. The queue holds kEntriesMax
+// replicas, in memory only. It drops further ones, and finds them again with a pass once it is half empty.
+//
+// One thread at a time calls Run() or Drain(). The rest is safe from any thread. Calls that read or open a replica block.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <map>
+#include <memory>
+#include <optional>
+#include <stop_token>
+#include <string>
+#include <vector>
+
+#include "base/mutex.h"
+#include "cluster/common/repository.h"
+#include "cluster/scanner/replica_scanner.h"
+#include "env/metrics.h"
+#include "env/wait.h"
+
+namespace quorate::cluster {
+
+// For how long work has been due, or nullopt if there is none. The longest delay goes first.
+using Delay = std::optional<std::chrono::microseconds>;
+
+inline Delay DueIf(bool is_due) {
+  return is_due ? Delay(0) : std::nullopt;
+}
+
+struct ReplicaJob {
+  std::string name;  // The label `queue` of the metrics.
+  ReplicaScanner::Feed feed;
+  // Gets only replicas that are here, on any thread. The queue asks again just before `process`.
+  std::function<Delay(const ScannedReplica&)> find_due;
+  // Runs for one replica at a time, and may block.
+  std::function<Status(PartitionId, const env::Cancelled&)> process;
+  std::size_t per_run = 1000;  // Run() processes at most so many.
+  std::chrono::nanoseconds retry_after = std::chrono::minutes(1);
+  // `process` only starts the work. The replica stays queued while it is due, and gets another turn after `retry_after`.
+  bool stays_queued = false;
+  // A replica that the job has opened through the queue takes one of the slots while it is busy. Work waits for a free slot.
+  std::function<bool(PartitionId, std::chrono::nanoseconds open_for)> is_busy{};
+  std::function<int()> count_slots = [] { return 1; };
+};
+
+class ReplicaQueue {
+ public:
+  static constexpr std::size_t kEntriesMax = 1 << 16;
+
+  // The references outlive the queue.
+  struct Deps {
+    const env::Clock& clock;
+    env::Metrics& metrics;
+    ReplicaScanner& scanner;
+    std::function<bool(PartitionId)> is_deleted;
+    std::function<void(PartitionId, FindDone)> open;  // Repositories::Open()
+  };
+  ReplicaQueue(Deps deps, ReplicaJob job);
+
+  // These two ask the scanner for a pass.
+  void RequestPass() { deps_.scanner.RequestPass(subscription_); }
+  void RepeatPass(std::chrono::nanoseconds every) {
+    deps_.scanner.RepeatPass(subscription_, every);
+  }
+  // Queues a replica ahead of the others, whatever `find_due` returns.
+  void Add(PartitionId partition);
+  // Reads a replica now, and queues it only if it is due.
+  Delay Review(PartitionId partition);
+
+  // Lets the scanner continue, and processes the next replicas. A periodic task calls it. Returns the last failure.
+  Status Run(const std::stop_token& stop = {});
+  // Ignores the pace, and returns when each change and each replica of a requested pass has had its turn.
+  void Drain();
+
+  // The job opens replicas with these two. Wake() does not wait.
+  Result<std::shared_ptr<Repository>> Open(PartitionId partition);
+  void Wake(
+      PartitionId partition, FindDone done = [](const auto&) {});
+
+  std::size_t size() const;
+  // Reviews the first entries, because their work may be done. Returns 0 if none is due.
+  std::chrono::microseconds FindLongestDelay();
+
+ private:
+  struct Entry {
+    std::chrono::nanoseconds since;
+    std::chrono::nanoseconds not_before{0};
+    std::chrono::microseconds delay{0};
+    bool is_added = false;     // Add() has queued it.
+    std::uint64_t serial = 0;  // The value of serial_ when it was last found due.
+  };
+  static constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
+
+  std::uint64_t serial() const;
+  Delay Consider(const ScannedReplica& replica, std::uint64_t read_at);
+  void Put(PartitionId partition, std::chrono::microseconds delay, bool is_added)
+      QUORATE_REQUIRES(mutex_);
+  std::vector<PartitionId> ListFirst(std::size_t count, std::chrono::nanoseconds at) const;
+  Status ProcessFirst(std::size_t count, const std::stop_token& stop);
+  Status Process(PartitionId partition, const std::stop_token& stop);
+  bool RescanIfDropped();
+  void FreeSlots();
+  void UpdateMetrics();
+
+  const Deps deps_;
+  const ReplicaJob job_;
+  env::Gauge& length_;
+  env::Gauge& oldest_;
+  env::Counter& failures_;
+
+  mutable Mutex mutex_;  // Never held while the job is called.
+  std::map<PartitionId, Entry> entries_ QUORATE_GUARDED_BY(mutex_);
+  std::map<PartitionId, std::chrono::nanoseconds> opened_at_ QUORATE_GUARDED_BY(mutex_);
+  std::uint64_t serial_ QUORATE_GUARDED_BY(mutex_) = 0;
+  bool has_dropped_ QUORATE_GUARDED_BY(mutex_) = false;
+  const ReplicaScanner::Subscription subscription_;  // The last member, because offers may begin.
+};
+
+}  // namespace quorate::cluster

@@ -43,7 +43,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/disk_stall_detector.h
     disk/disk_times.h
     disk/inventory_record.h
-    disk/leftover_sweep.h
     disk/local_record_codec.h
     disk/local_records.h
     disk/name_record.h
@@ -58,6 +57,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     housekeeping/archive_wait.h
     housekeeping/fork_lfs_files.h
     housekeeping/housekeeping.h
+    housekeeping/leftover_sweep.h
     housekeeping/missed_purges.h
     housekeeping/new_forks.h
     housekeeping/object_tasks.h
@@ -216,7 +216,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/disk_stall_detector.cc
     disk/disk_times.cc
     disk/inventory_record.cc
-    disk/leftover_sweep.cc
     disk/local_records.cc
     disk/local_records_recovery.cc
     disk/local_records_sizes.cc
@@ -406,7 +405,6 @@ quorate_module(cluster COLD SIMULATED_TESTS
     disk/data_directory_test.cc
     disk/disk_guard_test.cc
     disk/disk_stall_detector_test.cc
-    disk/leftover_sweep_test.cc
     disk/local_records_test.cc
     disk/unsynced_partitions_test.cc
     disk/volume_marks_test.cc

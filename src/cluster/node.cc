@@ -66,7 +66,6 @@ void Node::Impl::StartTasks() {
   });
   local_tasks_.Add("choose_repack", round,
                    [this] { housekeeping_->Poll(repositories_->OpenPartitions()); });
-  local_tasks_.Add("sweep_leftovers", round, [this] { sweep_->Continue(kSweptAtOnce); });
   local_tasks_.Add("continue_upkeep", {std::chrono::seconds(1)}, [this] {
     if (housekeeping_->has_backlog()) {
       housekeeping_->Poll(repositories_->OpenPartitions());
@@ -105,6 +104,7 @@ void Node::Impl::StartTasks() {
       std::min<std::chrono::microseconds>(std::chrono::minutes(1), options_.scrub_interval);
   scanning_.Add("scrub", {.period = std::chrono::seconds(1), .first = first_scan},
                 [this] { return scrubber_->Scan(); });
+  scanning_.Add("sweep_leftovers", {std::chrono::seconds(1)}, [this] { return leftovers_->Run(); });
   scanning_.Add("scrub_families", {std::chrono::seconds(1)},
                 [this] { return scrubber_->ScanFamilies(); });
   scanning_.Add("compare_lfs_files", {std::chrono::seconds(1)},

@@ -10,6 +10,7 @@
 #include "base/bytes.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/housekeeping/leftover_sweep.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"
 #include "cluster/recovery/recovery_result.h"
@@ -93,7 +94,8 @@ Status Node::Impl::Open() {
   } else {
     ConfirmAccess();
   }
-  sweep_->Continue(kSweptAtOnce);
+  leftovers_->RequestPass();
+  static_cast<void>(leftovers_->Run());  // Its task tries again.
   syncer_->Start();
   StartTasks();
   const auto took = env_.clock.Monotonic() - begun;
@@ -341,9 +343,6 @@ Status Node::Impl::OpenRepositories() {
       .expects_relatives = [this](PartitionId id) {
         return others_ != nullptr && others_->services().provisioner().ExpectsRelativesOf(id);
       }});
-  sweep_ = std::make_unique<LeftoverSweep>(
-      env_.files, [this](StorageId id) { return data_->partition(id); },
-      QUORATE_TRY(data_->PartitionDirectories()));
   released_packs_ = std::make_unique<ReleasedPacks>(ReleasedPacks::Deps{.env = env_,
                                                                         .data = *data_,
                                                                         .records = *records_,
@@ -366,12 +365,11 @@ Status Node::Impl::OpenRepositories() {
                                            : others_->services().lagging().SpaceForCopy(id)) > 0;
               },
           .newest_hook = [this] { return access_.NewestHookTime(); },
-          .on_opening =
-              [this](StorageId storage_id) {
-                sweep_->LeaveAlone(storage_id);
-                replica_changes_->Add(PartitionOf(storage_id));
+          .on_changed =
+              [this](PartitionId id) {
+                changed_->Add(id);
+                replica_changes_->Add(id);
               },
-          .on_changed = [this](PartitionId id) { changed_->Add(id); },
           .on_leaving = [this](PartitionId id) { released_packs_->NoteLeaving(id); },
           .on_replaced = [this] { MarkVolumes(); },
           .links = others_ == nullptr ? nullptr : others_->links(),
@@ -392,6 +390,8 @@ Status Node::Impl::OpenRepositories() {
                 scrubber_->Note(storage_id, finding, reason);
               }},
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
+  leftovers_ = std::make_unique<ReplicaQueue>(
+      queues_, MakeLeftoverSweep(env_.files, *data_, *records_, *repositories_));
   quotas_ = std::make_unique<Quotas>(
       Quotas::Deps{.env = env_,
                    .access = access_,

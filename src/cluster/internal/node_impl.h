@@ -21,7 +21,6 @@
 #include "cluster/common/task_group.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/disk_guard.h"
-#include "cluster/disk/leftover_sweep.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/disk/store_damage.h"
 #include "cluster/disk/timed_disks.h"
@@ -254,7 +253,7 @@ class Node::Impl {
   std::unique_ptr<UnsyncedPartitions> unsynced_;
   std::unique_ptr<ObjectSyncer> syncer_;
   std::unique_ptr<Housekeeping> housekeeping_;
-  std::unique_ptr<LeftoverSweep> sweep_;
+  std::unique_ptr<ReplicaQueue> leftovers_;
   std::unique_ptr<UpkeepSweep> upkeep_sweep_;
   std::unique_ptr<ReleasedPacks> released_packs_;
   std::unique_ptr<Repositories> repositories_;

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/catch_exceptions.h"
 #include "base/check.h"
 #include "cluster/common/may_have_replica.h"
 #include "cluster/partition/family_folders.h"
@@ -267,6 +268,16 @@ void Repositories::Replace(PartitionId partition, std::function<Status()> replac
   });
 }
 
+Status Repositories::RunIfClosed(PartitionId partition, const std::function<Status()>& work) {
+  if (const MutexLock lock(mutex_);
+      stopping_ || !slots_.try_emplace(partition, Slot{.doing = Doing::kClosing}).second) {
+    return Ok();
+  }
+  Status done = CatchExceptions(work);
+  Forget(partition);
+  return done;
+}
+
 // Another request may open it again before the slot says why not.
 Status Repositories::KeepClosed(PartitionId partition, const Error& why) {
   while (true) {
@@ -345,9 +356,6 @@ Status Repositories::UseVolumeOf(const std::string& root) {
 void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDone done) {
   const StorageId storage_id = records_.StoredAs(record.partition);
   options_.on_changed(record.partition);
-  if (options_.on_opening) {
-    options_.on_opening(storage_id);
-  }
   if (Status used = UseVolumeOf(data_.partition(storage_id)); !used) {
     std::move(done)(std::move(used).error());
     return;

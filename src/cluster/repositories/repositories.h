@@ -53,8 +53,6 @@ struct RepositoriesOptions {
   std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};  // The same.
   std::function<bool(PartitionId)> may_use_reserve{};                     // The same.
   std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
-  // Called before anything of a partition is touched.
-  std::function<void(StorageId)> on_opening{};
   // Called before a replica is opened, and after it was closed.
   std::function<void(PartitionId)> on_changed = [](PartitionId) {};
   // Called before a replica is removed, perhaps with a mutex held.
@@ -112,6 +110,8 @@ class Repositories {
   // Stops the replica, if it is open, and runs `replace` on the storage pool before anybody
   // can open it again. `done` gets the result of `replace`.
   void Replace(PartitionId partition, std::function<Status()> replace, Callback<Status> done);
+  // Runs `work` on this thread unless the replica is open. An opening waits for it.
+  Status RunIfClosed(PartitionId partition, const std::function<Status()>& work);
   // Stops the replica, if it is open. Until Replace(), requests get `why`. Blocks.
   // kUnavailable: the node is stopping.
   Status KeepClosed(PartitionId partition, const Error& why);

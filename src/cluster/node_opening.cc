@@ -461,6 +461,7 @@ Status Node::Impl::OpenRepositories() {
                      .catalog = *catalog_,
                      .repositories = *repositories_,
                      .checks = *replica_checks_,
+                     .queues = queues_,
                      .store_damage = *store_damage_,
                      .divert =
                          [this](PartitionId partition, bool diverts) {

@@ -4,64 +4,36 @@
 // It opens only a replica that differs, has a damaged derived index, or has no verified inventory yet. The open replica
 // reports its damage itself (Finding).
 //
-// Continue() and ExamineNext() are each for one thread at a time, and block. The rest is safe from any thread.
+// ReplicaQueue has the rules for threads.
 #pragma once
 
-#include <chrono>
-#include <cstddef>
-#include <functional>
-#include <map>
-#include <stop_token>
-#include <utility>
-#include <vector>
-
-#include "base/mutex.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/repository.h"
 #include "cluster/disk/data_directory.h"
-#include "cluster/repositories/repositories.h"
+#include "cluster/scanner/replica_queue.h"
 
 namespace quorate::cluster {
 
 // Checks the connectivity of the replica, and marks its inventory as verified. Fails like
 // objects::ObjectStore::CheckConnectivity().
-Status VerifyInventory(Repository& repository, const std::stop_token& cancelled);
+Status VerifyInventory(Repository& repository, const env::Cancelled& cancelled);
 
 class InventoryAudit {
  public:
-  // All references outlive it.
-  struct Deps {
-    const NodeEnv& env;
-    const DataDirectory& data;
-    const kv::Store& store;
-    Repositories& repositories;
-    std::chrono::microseconds scrub_interval;
-    // Returns the replicas in use.
-    std::function<std::vector<StorageId>()> list_replicas;
-    std::function<bool(StorageId storage_id)> is_in_use;
-  };
+  // The references outlive it.
+  InventoryAudit(const ReplicaQueue::Deps& queues, const NodeEnv& env, const DataDirectory& data);
 
-  explicit InventoryAudit(Deps deps) : deps_(std::move(deps)) {}
-
-  // Once a second. Compares some more replicas, if a pass is due or under way.
-  void Continue();
-  void Enqueue(StorageId storage_id);
-  // Once a second. May take minutes.
-  Status ExamineNext(const std::stop_token& cancelled);
-
-  // How many replicas wait for ExamineNext().
-  std::size_t waiting() const;
+  // One run of the queue examines one replica, and may take minutes.
+  ReplicaQueue& queue() { return queue_; }
+  const ReplicaQueue& queue() const { return queue_; }
 
  private:
-  Status Examine(StorageId storage_id, const std::stop_token& cancelled);
+  Delay FindDue(const ScannedReplica& replica) const;
+  Status Examine(PartitionId partition, const env::Cancelled& cancelled);
 
-  const Deps deps_;
-  // Used by Continue().
-  std::vector<StorageId> left_;
-  std::chrono::nanoseconds next_pass_{0};
-
-  mutable Mutex mutex_;
-  std::map<StorageId, std::chrono::nanoseconds> due_ QUORATE_GUARDED_BY(mutex_);
+  const NodeEnv& env_;
+  const DataDirectory& data_;
+  ReplicaQueue queue_;
 };
 
 }  // namespace quorate::cluster

@@ -37,7 +37,7 @@ Status CompleteCheck(Repository& repository, const std::stop_token& cancelled,
   QUORATE_TRY(objects.AdoptPacks());  // An operator may have put files back.
   Status verified = objects.is_verified() && !objects.has_dropped()
                         ? Ok()
-                        : VerifyInventory(repository, cancelled);
+                        : VerifyInventory(repository, env::OnStop(cancelled));
   if (verified || verified.error().code() != Code::kCorruption) {
     return verified;
   }

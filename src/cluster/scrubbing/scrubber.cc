@@ -33,6 +33,7 @@ constexpr std::uint64_t kTracedBytesAtOnce = 512 << 20;
 // Confirm() checks new suspects without a pause for so long.
 constexpr std::chrono::seconds kConfirmingMax(5);
 constexpr std::chrono::seconds kSmallCopyTakes(2);
+constexpr std::chrono::microseconds kAuditIntervalMax = std::chrono::hours(24);
 
 bool Diverts(const DamageVerdict& verdict) {
   return verdict.needs_copy() && !verdict.serves;
@@ -62,15 +63,7 @@ Scrubber::Scrubber(const Deps& deps)
       tracer_(DepsOfTracer()),
       family_scanner_(DepsOfScanner(std::bind_front(&Scrubber::TakeDoubtedRelatives, this),
                                     std::bind_front(&Scrubber::DoubtsRelatives, this))),
-      audit_({.env = deps.env,
-              .data = deps.data,
-              .store = deps.store,
-              .repositories = deps.repositories,
-              .scrub_interval = deps.options.scrub_interval,
-              .list_replicas = std::bind_front(&Scrubber::ListReplicas, this),
-              .is_in_use = [this](StorageId storage_id) {
-                return FindFormat(storage_id).has_value();
-              }}) {
+      audit_(deps.queues, deps.env, deps.data) {
   // If the file is lost, a reader or the next pass finds the damage again.
   Result<DamageVerdicts> loaded = LoadSuspects(deps_.data.path(), deps_.env.files);
   if (!loaded) {
@@ -102,7 +95,8 @@ PackScanner::Deps Scrubber::DepsOfScanner(std::function<std::vector<StorageId>()
           .on_suspicion = std::bind_front(&Scrubber::AddSuspect, this),
           .on_damaged_pack = std::bind_front(&Scrubber::NoteDamagedPack, this),
           .on_damaged_lfs_file = std::bind_front(&Scrubber::NoteDamagedLfsFile, this),
-          .on_damaged_index = [this](StorageId storage_id) { audit_.Enqueue(storage_id); },
+          .on_damaged_index =
+              [this](StorageId storage_id) { audit_.queue().Add(PartitionOf(storage_id)); },
           .is_wanted = std::move(is_wanted),
           .generation = [this] { return damaged_packs_.generation(); }};
 }
@@ -321,7 +315,7 @@ Status Scrubber::Scan() {
   if (deps_.options.scrub_interval.count() == 0) {
     return Ok();
   }
-  audit_.Continue();
+  audit_.queue().RepeatPass(std::min(deps_.options.scrub_interval, kAuditIntervalMax));
   return scanner_.Continue(deps_.options.scrub_bytes_per_second);
 }
 
@@ -329,7 +323,7 @@ void Scrubber::Note(StorageId storage_id, Finding finding, std::string_view reas
   const std::uint64_t partition = PartitionOf(storage_id).value;
   switch (finding) {
     case Finding::kUnverified:
-      audit_.Enqueue(storage_id);
+      audit_.queue().Add(PartitionOf(storage_id));
       break;
     case Finding::kUnreadable:
       AddSuspect(storage_id, Error(Code::kInternal, std::string(reason)));
@@ -703,7 +697,7 @@ void Scrubber::UpdateMetrics() const {
   metrics
       .GetGauge("quorate_replicas_unverified",
                 "Replicas here whose inventory or indexes wait for a check.", {})
-      .Set(static_cast<double>(audit_.waiting()));
+      .Set(static_cast<double>(audit_.queue().size()));
 }
 
 }  // namespace quorate::cluster

@@ -60,6 +60,7 @@ class Scrubber {
     const Catalog& catalog;
     Repositories& repositories;
     ReplicaChecks& checks;
+    const ReplicaQueue::Deps& queues;
     // Reported as damage of the meta partition, which has no objects.
     const StoreDamage& store_damage;
     // Whether other nodes should serve the clients of a partition.
@@ -83,7 +84,7 @@ class Scrubber {
   Status Confirm();
   // Has Confirm() check the data under `storage_id`.
   void AddSuspect(StorageId storage_id, const Error& why);
-  Status Examine() { return audit_.ExamineNext(cancel_.get_token()); }
+  Status Examine() { return audit_.queue().Run(cancel_.get_token()); }
   void Note(StorageId storage_id, Finding finding, std::string_view reason);
   // Before each request: sets objects::DamageWatch::is_known().
   void PassVerdictTo(Repository& repository) const;

@@ -428,14 +428,11 @@ Status Node::Impl::OpenRepositories() {
                         .links = others_ == nullptr ? nullptr : others_->links()});
   upkeep_sweep_ = std::make_unique<UpkeepSweep>(UpkeepSweep::Deps{.options = options_,
                                                                   .env = env_,
-                                                                  .stores = *stores_,
                                                                   .data = *data_,
-                                                                  .records = *records_,
                                                                   .registry = registry_,
-                                                                  .catalog = *catalog_,
-                                                                  .repositories = *repositories_,
                                                                   .running_time = *running_time_,
-                                                                  .housekeeping = *housekeeping_});
+                                                                  .housekeeping = *housekeeping_,
+                                                                  .queues = queues_});
   replica_checks_ = std::make_unique<ReplicaChecks>(ReplicaChecks::Deps{
       .env = env_,
       .registry = registry_,

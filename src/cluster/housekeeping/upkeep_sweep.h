@@ -1,30 +1,20 @@
 // UpkeepSweep finds the replicas of this node that are due for a stamp, pruning or repacking, and opens the closed ones, because
 // Housekeeping works only on what is open. It reports how long the most overdue job of each kind has waited.
 //
-// A round over all replicas begins at each start, and then hourly. The most overdue ones are opened first, a few at a time,
-// and each once in a round. Every voter of a group may do that: the leader prunes, and its PruneRecord reaches all.
+// A pass over all replicas begins at each start, and then hourly. The most overdue ones are opened first, a few at a time,
+// and each at most once an hour. Every voter of a group may do that: the leader prunes, and its PruneRecord reaches all.
 //
 // For one thread at a time. Blocks.
 #pragma once
 
-#include <chrono>
-#include <cstddef>
-#include <map>
-#include <set>
 #include <string>
-#include <utility>
 
-#include "base/ids.h"
-#include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/node_options.h"
 #include "cluster/disk/data_directory.h"
-#include "cluster/disk/local_records.h"
 #include "cluster/housekeeping/housekeeping.h"
-#include "cluster/housekeeping/upkeep_due.h"
-#include "cluster/meta/catalog.h"
 #include "cluster/partition/partition_registry.h"
-#include "cluster/repositories/repositories.h"
+#include "cluster/scanner/replica_queue.h"
 
 namespace quorate::cluster {
 
@@ -34,45 +24,27 @@ class UpkeepSweep {
   struct Deps {
     const NodeOptions& options;
     const NodeEnv& env;
-    const NodeStores& stores;
     const DataDirectory& data;
-    const LocalRecords& records;
     const PartitionRegistry& registry;
-    const Catalog& catalog;
-    Repositories& repositories;
     const RunningTime& running_time;
     const Housekeeping& housekeeping;
+    const ReplicaQueue::Deps& queues;
   };
   explicit UpkeepSweep(const Deps& deps) : deps_(deps) {}
-
-  UpkeepSweep(const UpkeepSweep&) = delete;
-  UpkeepSweep& operator=(const UpkeepSweep&) = delete;
 
   // Every few seconds.
   void Continue();
 
  private:
-  // Only times that have passed.
-  struct Overdue {
-    DueTime prune{};
-    DueTime repack{};
-    // It was opened for that job in this round.
-    bool prune_tried = false;
-    bool repack_tried = false;
-  };
+  using FindDelay = Delay (UpkeepSweep::*)(const ScannedReplica&) const;
 
-  void Search();
-  void OpenSome();
-  std::chrono::microseconds FindLongestWait(DueTime Overdue::*job);
-  // Brings `overdue_` up to date for one replica.
-  void Review(PartitionId partition);
-  Result<Overdue> FindOverdue(PartitionId partition) const;
+  ReplicaJob MakeJob(std::string name, FindDelay find_delay, ReplicaQueue& queue) const;
+  Delay FindPruneDelay(const ScannedReplica& replica) const;
+  Delay FindRepackDelay(const ScannedReplica& replica) const;
 
   const Deps deps_;
-  std::string after_;  // The names up to this one were looked at in this round.
-  std::chrono::nanoseconds next_round_{};
-  std::map<PartitionId, Overdue> overdue_;
-  std::set<PartitionId> waiting_;  // Opened here, and not through housekeeping yet.
+  ReplicaQueue prunes_{deps_.queues, MakeJob("prune", &UpkeepSweep::FindPruneDelay, prunes_)};
+  ReplicaQueue repacks_{deps_.queues, MakeJob("repack", &UpkeepSweep::FindRepackDelay, repacks_)};
 };
 
 }  // namespace quorate::cluster

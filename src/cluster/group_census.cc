@@ -2,18 +2,14 @@
 
 #include <algorithm>
 #include <iterator>
-#include <limits>
 #include <utility>
 
 #include "cluster/common/replica_ids.h"
-#include "consensus/conf_state.h"
-#include "txn/snapshot.h"
 
 namespace quorate::cluster {
 namespace {
 
-constexpr std::size_t kGroupsExaminedAtOnce = 10'000;
-constexpr std::size_t kGroupsRereadAtOnce = 20;
+constexpr std::size_t kGroupsRereadPerSecond = 20;  // On average.
 constexpr std::size_t kIrregularGroupsSentMax = 100'000;
 
 GroupCensus::Members ToCensusMembers(const std::vector<ReplicaId>& voters,
@@ -31,11 +27,9 @@ bool GroupCensus::Members::Contains(NodeId node) const {
 }
 
 void GroupCensus::Poll() {
-  const MutexLock lock(mutex_);
-  const auto next = deps_.catalog.ListPartitionsAfter(reread_up_to_, kGroupsRereadAtOnce);
-  reread_up_to_ = next.size() < kGroupsRereadAtOnce ? PartitionId{} : next.back();
-  due_.insert(next.begin(), next.end());
-  Advance();
+  deps_.scanner.RepeatPass(subscription_,
+                           std::chrono::seconds(deps_.catalog.size() / kGroupsRereadPerSecond));
+  deps_.scanner.Continue(subscription_);
 }
 
 std::map<NodeId, std::size_t> GroupCensus::CountVoters() {
@@ -43,34 +37,9 @@ std::map<NodeId, std::size_t> GroupCensus::CountVoters() {
   return voters_;
 }
 
-bool GroupCensus::Advance() {
-  ReadJournals();
-  for (std::size_t i = 0; i < kGroupsExaminedAtOnce && !due_.empty(); ++i) {
-    Examine(due_.extract(due_.begin()).value());
-  }
-  return due_.empty();
-}
-
-void GroupCensus::ReadJournals() {
-  auto records =
-      deps_.catalog.ListChangedAfter(std::exchange(catalog_seen_, deps_.catalog.position()));
-  auto replicas = deps_.replica_changes.ListAfter(
-      std::exchange(replicas_seen_, deps_.replica_changes.newest()));
-  if (records && replicas) {
-    due_.merge(*records);
-    due_.merge(*replicas);
-    return;
-  }
-  // This is the first call, or a journal has overflowed.
-  regular_.clear();
-  by_members_.clear();
-  voters_.clear();
-  irregular_.clear();
-  const auto all = deps_.catalog.ListPartitionsAfter({}, std::numeric_limits<std::size_t>::max());
-  due_.insert(all.begin(), all.end());
-}
-
-void GroupCensus::Examine(PartitionId partition) {
+void GroupCensus::Examine(const ScannedReplica& replica) {
+  const PartitionId partition = replica.partition;
+  const MutexLock lock(mutex_);
   irregular_.erase(partition);
   if (const auto before = regular_.extract(partition)) {
     for (const NodeId node : before.mapped()->first.voters) {
@@ -81,11 +50,10 @@ void GroupCensus::Examine(PartitionId partition) {
       by_members_.erase(before.mapped());
     }
   }
-  const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
-  if (!record || record->state != CatalogRecord::State::kReady) {
+  if (!replica.is_ready()) {
     return;
   }
-  if (const Members expected = FindExpected(*record); IsRegular(partition, expected)) {
+  if (const Members expected = FindExpected(*replica.record); IsRegular(replica, expected)) {
     const auto alike = by_members_.try_emplace(expected).first;
     alike->second.insert(partition);
     regular_.emplace(partition, alike);
@@ -106,21 +74,19 @@ GroupCensus::Members GroupCensus::FindExpected(const CatalogRecord& record) cons
                                       : ToCensusMembers(record.first_members, {});
 }
 
-bool GroupCensus::IsRegular(PartitionId partition, const Members& expected) const {
-  const StorageId storage_id = deps_.records.StoredAs(partition);
-  const Result<log::Member> stored = deps_.logs.FindMember(storage_id);
-  if (!stored) {
-    return stored.error().code() == Code::kNotFound && !expected.Contains(self());
+bool GroupCensus::IsRegular(const ScannedReplica& replica, const Members& expected) const {
+  if (!replica.is_here()) {
+    return !expected.Contains(deps_.self);
   }
-  const Result<consensus::ConfState> conf = consensus::ConfState::Decode(stored->conf_state);
-  return conf && conf->voters_outgoing.empty() && expected.Contains(self()) &&
-         ToCensusMembers(conf->voters, conf->learners) == expected &&
-         txn::Snapshot::Take(storage_id, deps_.store);
+  const Result<consensus::ConfState>& conf = replica.members;
+  return conf && conf->voters_outgoing.empty() && expected.Contains(deps_.self) &&
+         ToCensusMembers(conf->voters, conf->learners) == expected && replica.snapshot;
 }
 
 std::optional<std::set<PartitionId>> GroupCensus::ListIrregular(Lsn position) {
+  const bool is_complete = deps_.scanner.CatchUp(subscription_);
   const MutexLock lock(mutex_);
-  if (!Advance() || irregular_.size() > kIrregularGroupsSentMax) {
+  if (!is_complete || irregular_.size() > kIrregularGroupsSentMax) {
     return std::nullopt;
   }
   std::optional<std::set<PartitionId>> groups = deps_.catalog.ListChangedAfter(position);
@@ -139,7 +105,7 @@ void GroupCensus::AddUncounted(Query& query) const {
     return;
   }
   for (const auto& [members, groups] : by_members_) {
-    if (!query.only_here && !members.Contains(self())) {
+    if (!query.only_here && !members.Contains(deps_.self)) {
       query.single.insert(groups.begin(), groups.end());
     }
   }
@@ -165,11 +131,9 @@ void GroupCensus::AddFirstOfEachKind(Query& query) const {
 }
 
 GroupCensus::Division GroupCensus::Divide(Query query) {
-  MutexLock lock(mutex_);
-  while (!Advance()) {  // Only after a start. The calls of other nodes must not wait for all of it.
-    lock.Unlock();
-    lock.Lock();
+  while (!deps_.scanner.CatchUp(subscription_)) {  // It takes several steps only after a start.
   }
+  const MutexLock lock(mutex_);
   AddUncounted(query);
   AddFirstOfEachKind(query);
   Division division{.single = std::move(query.single)};
@@ -183,7 +147,7 @@ GroupCensus::Division GroupCensus::Divide(Query query) {
   for (const auto& [members, groups] : by_members_) {
     const auto apart = singles.find(members);
     const std::size_t count = groups.size() - (apart == singles.end() ? 0 : apart->second);
-    if (count > 0 && (!query.only_here || members.Contains(self()))) {
+    if (count > 0 && (!query.only_here || members.Contains(deps_.self))) {
       division.counted.push_back({.members = members,
                                   .first = *std::ranges::find_if_not(groups, is_single),
                                   .count = count});

@@ -4,12 +4,11 @@
 // this node if the stored replica can be read and has exactly these members, or if the node is no member and has no replica. Groups that
 // are closed and regular on all nodes that answer differ only in their members. All others must be described singly.
 //
-// It follows the journals of the catalog and of the replicas, and stores nothing. Safe from any thread. All calls block
-// on reads of the store.
+// The census follows the ReplicaScanner, and stores nothing. Safe from any thread. All calls but CountVoters() block on reads
+// of the store.
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -18,12 +17,9 @@
 
 #include "base/ids.h"
 #include "base/mutex.h"
-#include "cluster/common/change_journal.h"
-#include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/descriptors.h"
-#include "kv/store.h"
-#include "log/log_store.h"
+#include "cluster/scanner/replica_scanner.h"
 
 namespace quorate::cluster {
 
@@ -33,10 +29,8 @@ class GroupCensus {
   struct Deps {
     const Catalog& catalog;
     const Descriptors* descriptors;  // Null for a node that stands alone for ever.
-    const ChangeJournal& replica_changes;
-    const LocalRecords& records;
-    const log::LogStore& logs;
-    kv::Store& store;
+    ReplicaScanner& scanner;
+    NodeId self;
   };
   struct Members {
     std::vector<NodeId> voters{};
@@ -66,9 +60,9 @@ class GroupCensus {
     std::vector<Counted> counted{};
   };
 
-  explicit GroupCensus(const Deps& deps) : deps_(deps) {}
+  explicit GroupCensus(const Deps& deps) : deps_(deps) { deps_.scanner.RequestPass(subscription_); }
 
-  // Every second. Also reads a few unchanged replicas again, because a disk may damage a record.
+  // Every second. Also has unchanged replicas read again, because a disk may damage a record.
   void Poll();
   // How many of the regular groups have a voter on each node, as of the last call of any other function.
   std::map<NodeId, std::size_t> CountVoters();
@@ -81,15 +75,11 @@ class GroupCensus {
  private:
   using ByMembers = std::map<Members, std::set<PartitionId>>;
 
-  // Examines a limited number of groups. Returns whether none is left.
-  bool Advance() QUORATE_REQUIRES(mutex_);
-  void ReadJournals() QUORATE_REQUIRES(mutex_);
-  void Examine(PartitionId partition) QUORATE_REQUIRES(mutex_);
+  void Examine(const ScannedReplica& replica);
   Members FindExpected(const CatalogRecord& record) const;
-  bool IsRegular(PartitionId partition, const Members& expected) const;
+  bool IsRegular(const ScannedReplica& replica, const Members& expected) const;
   void AddUncounted(Query& query) const QUORATE_REQUIRES(mutex_);
   void AddFirstOfEachKind(Query& query) const QUORATE_REQUIRES(mutex_);
-  NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
 
@@ -98,10 +88,8 @@ class GroupCensus {
   std::map<PartitionId, ByMembers::iterator> regular_ QUORATE_GUARDED_BY(mutex_);
   std::map<NodeId, std::size_t> voters_ QUORATE_GUARDED_BY(mutex_);
   std::set<PartitionId> irregular_ QUORATE_GUARDED_BY(mutex_);
-  std::set<PartitionId> due_ QUORATE_GUARDED_BY(mutex_);  // To be examined.
-  Lsn catalog_seen_ QUORATE_GUARDED_BY(mutex_);
-  std::uint64_t replicas_seen_ QUORATE_GUARDED_BY(mutex_) = 0;
-  PartitionId reread_up_to_ QUORATE_GUARDED_BY(mutex_);
+  const ReplicaScanner::Subscription subscription_ = deps_.scanner.Subscribe(
+      ReplicaScanner::Feed::kPassesAndChanges, std::bind_front(&GroupCensus::Examine, this));
 };
 
 }  // namespace quorate::cluster

@@ -65,10 +65,8 @@ Status Node::Impl::Open() {
   census_ = std::make_unique<GroupCensus>(
       GroupCensus::Deps{.catalog = *catalog_,
                         .descriptors = others_ == nullptr ? nullptr : &others_->descriptors(),
-                        .replica_changes = *replica_changes_,
-                        .records = *records_,
-                        .logs = *stores_->logs,
-                        .store = *stores_->store});
+                        .scanner = scanner_,
+                        .self = id()});
   QUORATE_TRY(DropLeftovers());  // Before anything is copied here.
   if (others_ != nullptr) {
     QUORATE_TRY(OpenStaleReads());

@@ -41,10 +41,7 @@ Status Node::Impl::OpenStore() {
   stores->files = files_;
   stores->store =
       log::WatchMembers(TimeStore(std::move(opened.store), disk_times_),
-                        [changes = replica_changes_, changed = changed_](StorageId storage_id) {
-                          changed->Add(PartitionOf(storage_id));
-                          changes->Add(PartitionOf(storage_id));
-                        });
+                        [changed = changed_](StorageId id) { changed->Add(PartitionOf(id)); });
   stores->states = std::make_unique<kv::GroupWriter>(*stores->store, env_.storage.NewStrand());
   stores->logs = std::make_unique<log::LogStore>(*stores->store, env_.log.NewStrand(),
                                                  log::LogStoreOptions{}, env_.logger, env_.metrics);

@@ -363,11 +363,7 @@ Status Node::Impl::OpenRepositories() {
                                            : others_->services().lagging().SpaceForCopy(id)) > 0;
               },
           .newest_hook = [this] { return access_.NewestHookTime(); },
-          .on_changed =
-              [this](PartitionId id) {
-                changed_->Add(id);
-                replica_changes_->Add(id);
-              },
+          .on_changed = [this](PartitionId id) { changed_->Add(id); },
           .on_leaving = [this](PartitionId id) { released_packs_->NoteLeaving(id); },
           .on_replaced = [this] { MarkVolumes(); },
           .links = others_ == nullptr ? nullptr : others_->links(),
@@ -396,8 +392,9 @@ Status Node::Impl::OpenRepositories() {
                    .catalog = *catalog_,
                    .data = *data_,
                    .records = *records_,
+                   .registry = registry_,
                    .repositories = *repositories_,
-                   .replica_changes = *replica_changes_,
+                   .queues = queues_,
                    .links = others_ == nullptr ? nullptr : others_->links(),
                    .period = std::min<std::chrono::nanoseconds>(2 * options_.sync_interval,
                                                                 std::chrono::seconds(10))});

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <iterator>
 
 #include "base/byte_size.h"
 #include "cluster/meta/interim_name.h"
@@ -19,26 +18,6 @@ namespace quorate::cluster {
 namespace {
 
 constexpr std::chrono::seconds kUsageReportTimeout(5);
-
-void AddRepositoriesOfScope(const Catalog& catalog, const std::string& scope,
-                            std::set<PartitionId>& partitions) {
-  constexpr std::size_t kListedAtOnce = 100;
-  if (const std::optional<CatalogRecord> record = catalog.Find(scope)) {
-    partitions.insert(record->partition);
-  }
-  std::string after = scope == access::kEverything ? "" : scope;
-  for (bool more = access::IsPrefix(scope); more;) {
-    const auto records = catalog.ListAfter(after, kListedAtOnce);
-    for (const auto& [name, record] : records) {
-      if (!access::Covers(scope, name)) {
-        return;
-      }
-      partitions.insert(record.partition);
-      after = name;
-    }
-    more = records.size() == kListedAtOnce;
-  }
-}
 
 std::set<std::string> FindCoveringScopes(const std::set<std::string>& scopes,
                                          const std::string& name) {
@@ -129,49 +108,46 @@ void Quotas::Poll() {
     Survey(/*fresh=*/changed);
     next_poll_ = deps_.env.clock.Monotonic() + deps_.period;
   }
+  const MutexLock lock(reporting_);
+  FollowScopes();
+  static_cast<void>(uncounted_.Run());  // A survey reports the repository as unknown.
 }
 
-bool Quotas::CatchUp(Seen& seen, std::set<PartitionId>& changed) const {
-  Seen now{.position = deps_.catalog.position()};
+void Quotas::FollowScopes() {
+  std::set<std::string> scopes;
   for (const auto& [scope, quota] : deps_.access.Quotas()) {
-    now.scopes.insert(scope);
+    scopes.insert(scope);
   }
-  std::optional<std::set<PartitionId>> records = deps_.catalog.ListChangedAfter(seen.position);
-  if (records) {
-    changed.merge(*records);
-  } else {
-    seen.scopes.clear();
+  if (const MutexLock lock(mutex_); scopes != scopes_) {
+    scopes_ = std::move(scopes);
+    deps_.queues.scanner.RequestPass(subscription_);
+    uncounted_.RequestPass();
   }
-  std::vector<std::string> scopes;
-  std::ranges::set_symmetric_difference(seen.scopes, now.scopes, std::back_inserter(scopes));
-  for (const std::string& scope : scopes) {
-    AddRepositoriesOfScope(deps_.catalog, scope, changed);
+}
+
+// The repository may have another name, or other scopes, or be gone.
+void Quotas::NoteReplica(const ScannedReplica& replica) {
+  const MutexLock lock(mutex_);
+  Recount(replica.partition, Count());
+  if (!replica.is_here() || FindCoveringScopes(scopes_, replica.name).empty()) {
+    here_.erase(replica.partition);
   }
-  seen = std::move(now);
-  return records.has_value();
 }
 
 Quotas::UsageByScope Quotas::Survey(bool fresh) {
   const std::map<NodeId, Changes> reports = AskAllNodes(fresh);
-  const MutexLock summing(summing_);
-  std::set<PartitionId> changed;
-  if (!CatchUp(summed_, changed)) {
-    const MutexLock lock(mutex_);
-    for (const auto& [partition, one] : counted_) {
-      changed.insert(partition);
-    }
+  while (!deps_.queues.scanner.CatchUp(subscription_)) {
   }
   // The replica that has applied most decides.
   Report counts;
   for (const auto& [node, report] : reports) {
     for (const auto& [partition, count] : report.counts) {
       counts[partition] = std::max(counts[partition], count);
-      changed.insert(partition);
     }
   }
   std::set<PartitionId> unknown;
-  for (const PartitionId partition : changed) {
-    if (!Recount(partition, counts[partition])) {
+  for (const auto& [partition, count] : counts) {
+    if (const MutexLock lock(mutex_); !Recount(partition, count)) {
       unknown.insert(partition);
     }
   }
@@ -179,6 +155,7 @@ Quotas::UsageByScope Quotas::Survey(bool fresh) {
   const auto is_unknown = [&unknown](const auto& one) { return unknown.contains(one.first); };
   for (const auto& [node, report] : reports) {
     if (std::ranges::none_of(report.counts, is_unknown)) {
+      const MutexLock lock(mutex_);
       cursors_[node] = report.cursor;
     }
   }
@@ -192,9 +169,8 @@ bool Quotas::Recount(PartitionId partition, Count reported) {
   if (named && named->second.state != CatalogRecord::State::kDeleting &&
       !named->second.is_unfinished_fork()) {
     one.name = named->first;
-    one.scopes = FindCoveringScopes(summed_.scopes, one.name);
+    one.scopes = FindCoveringScopes(scopes_, one.name);
   }
-  const MutexLock lock(mutex_);
   if (const auto before = counted_.extract(partition)) {
     RemoveFromSums(partition, before.mapped());
     if (before.mapped().count.first > reported.first) {
@@ -245,9 +221,9 @@ Quotas::UsageByScope Quotas::ListSums() const {
 }
 
 std::map<NodeId, Quotas::Changes> Quotas::AskAllNodes(bool fresh) {
-  MutexLock summing(summing_);
+  MutexLock lock(mutex_);
   std::map<NodeId, Cursor> cursors = cursors_;
-  summing.Unlock();
+  lock.Unlock();
   internal::Answers answers;
   if (deps_.links != nullptr && deps_.access.has_quotas()) {
     for (const peer::PeerState& peer : deps_.links->Peers()) {
@@ -278,13 +254,16 @@ std::map<NodeId, Quotas::Changes> Quotas::AskAllNodes(bool fresh) {
 
 // The periodic surveys of all nodes share one reading.
 Quotas::Changes Quotas::ReportHere(bool fresh, Cursor cursor) {
-  const MutexLock lock(reporting_);
+  const MutexLock reporting(reporting_);
+  FollowScopes();
   if (fresh || deps_.env.clock.Monotonic() >= here_expires_) {
-    for (const PartitionId partition : ListDueHere()) {
-      UpdateHere(partition);
+    for (const std::shared_ptr<Partition>& open : deps_.repositories.OpenPartitions()) {
+      uncounted_.Review(open->id());  // The scanner does not report pushes.
     }
+    uncounted_.Drain();
     here_expires_ = deps_.env.clock.Monotonic() + deps_.period / 2;
   }
+  const MutexLock lock(mutex_);
   Changes report{.cursor = {run_, here_changes_.newest()}};
   const auto changed = cursor.run == run_ ? here_changes_.ListAfter(cursor.position) : std::nullopt;
   if (!changed) {
@@ -299,61 +278,34 @@ Quotas::Changes Quotas::ReportHere(bool fresh, Cursor cursor) {
   return report;
 }
 
-std::set<PartitionId> Quotas::ListDueHere() {
-  std::set<PartitionId> due = std::exchange(again_, {});
-  const std::uint64_t seen = std::exchange(replicas_seen_, deps_.replica_changes.newest());
-  if (auto replicas = deps_.replica_changes.ListAfter(seen)) {
-    due.merge(*replicas);
-  } else {
-    here_seen_ = {};
-  }
-  if (!CatchUp(here_seen_, due)) {
-    for (const auto& [partition, count] : here_) {
-      due.insert(partition);
-    }
-  }
-  for (const std::shared_ptr<Partition>& open : deps_.repositories.OpenPartitions()) {
-    due.insert(open->id());
-    again_.insert(open->id());
-  }
-  for (const PartitionId closed : deps_.repositories.ClosedSince(closings_seen_, Closings::kAll)) {
-    due.insert(closed);
-  }
-  return due;
+Delay Quotas::FindUncounted(const ScannedReplica& replica) const {
+  const MutexLock lock(mutex_);
+  const auto known = here_.find(replica.partition);
+  return DueIf(!FindCoveringScopes(scopes_, replica.name).empty() &&
+               (known == here_.end() || !replica.snapshot ||
+                known->second.first != replica.snapshot->lsn()));
 }
 
-void Quotas::UpdateHere(PartitionId partition) {
-  const std::optional<std::string> name = deps_.catalog.FindName(partition);
-  if (!name || FindCoveringScopes(here_seen_.scopes, *name).empty() ||
-      !deps_.repositories.HasReplica(partition)) {
-    here_.erase(partition);
-  } else if (const Result<Count> count = CountHere(partition); !count) {
-    here_.erase(partition);
-    again_.insert(partition);
-  } else if (std::exchange(here_[partition], *count) != *count) {
+Status Quotas::CountHere(PartitionId partition) {
+  const StoredRepository stored = QUORATE_TRY(deps_.repositories.ReadStored(partition));
+  const Count count(stored.snapshot.lsn(), QUORATE_TRY(Measure(stored)));
+  const MutexLock lock(mutex_);
+  if (!deps_.catalog.IsDeleted(partition)) {
+    here_[partition] = count;
     here_changes_.Add(partition);
   }
+  return Ok();
 }
 
 // A repository has no counter until its first push or repack under a quota.
-Result<Quotas::Count> Quotas::CountHere(PartitionId partition) {
-  const StoredRepository stored = QUORATE_TRY(deps_.repositories.ReadStored(partition));
-  const Lsn lsn = stored.snapshot.lsn();
-  if (const auto known = here_.find(partition);
-      known != here_.end() && known->second.first == lsn) {
-    return known->second;
-  }
+Result<std::uint64_t> Quotas::Measure(const StoredRepository& stored) const {
   if (const std::optional<std::uint64_t> counted = QUORATE_TRY(txn::ReadUsage(stored.snapshot))) {
-    return Count(lsn, *counted);
+    return *counted;
   }
-  const std::shared_ptr<Repository> open = deps_.repositories.FindOpen(stored.name);
-  const bool is_open = open != nullptr && open->partition() == partition;
-  return Count(lsn,
-               QUORATE_TRY(is_open ? open->transactions().UsedBytes() : MeasureClosed(stored)));
-}
-
-// Includes dropped objects that are still in a pack.
-Result<std::uint64_t> Quotas::MeasureClosed(const StoredRepository& stored) const {
+  if (const std::shared_ptr<Partition> open = deps_.registry.Find(stored.partition)) {
+    return open->transactions().UsedBytes();
+  }
+  // The packs of a closed replica may still have dropped objects.
   const std::string packs =
       deps_.data.partition(deps_.records.StoredAs(stored.partition)) + "/objects/pack/";
   std::uint64_t bytes = QUORATE_TRY(txn::SumLfsBytes(stored.snapshot));

@@ -24,6 +24,7 @@
 #include "cluster/common/change_journal.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/repository.h"
+#include "cluster/scanner/replica_queue.h"
 #include "peer/links.h"
 #include "txn/usage.h"
 
@@ -32,6 +33,7 @@ namespace quorate::cluster {
 class Catalog;
 class DataDirectory;
 class LocalRecords;
+class PartitionRegistry;
 class Repositories;
 class RpcServer;
 
@@ -44,8 +46,9 @@ class Quotas {
     const Catalog& catalog;
     const DataDirectory& data;
     const LocalRecords& records;
+    const PartitionRegistry& registry;
     Repositories& repositories;
-    const ChangeJournal& replica_changes;
+    const ReplicaQueue::Deps& queues;
     peer::Links* links;               // Null for a node that stands alone for ever.
     std::chrono::nanoseconds period;  // Of the surveys.
   };
@@ -100,28 +103,23 @@ class Quotas {
     // Its repositories by the complement of their bytes, so the largest is the first.
     std::set<std::tuple<std::uint64_t, std::string, PartitionId>> ranking{};
   };
-  // What a reader has seen of the catalog and of the scopes that have a quota.
-  struct Seen {
-    Lsn position{};
-    std::set<std::string> scopes{};
-  };
 
   std::vector<txn::ByteLimit> ToLimits(const access::AccessTable::QuotasByScope& quotas,
                                        PartitionId partition) const;
   UsageByScope Survey(bool fresh);
-  // Adds the repositories whose record or scopes have changed. False: the caller must add all that it knows, too.
-  bool CatchUp(Seen& seen, std::set<PartitionId>& changed) const;
-  // False: the catalog does not have it.
-  bool Recount(PartitionId partition, Count reported) QUORATE_REQUIRES(summing_);
+  // Begins a pass if the scopes that have a quota have changed.
+  void FollowScopes() QUORATE_REQUIRES(reporting_);
+  void NoteReplica(const ScannedReplica& replica);
+  // Returns false if the catalog does not have the repository.
+  bool Recount(PartitionId partition, Count reported) QUORATE_REQUIRES(mutex_);
   void AddToSums(PartitionId partition, const Counted& one) QUORATE_REQUIRES(mutex_);
   void RemoveFromSums(PartitionId partition, const Counted& one) QUORATE_REQUIRES(mutex_);
   UsageByScope ListSums() const;
   std::map<NodeId, Changes> AskAllNodes(bool fresh);
   Changes ReportHere(bool fresh, Cursor cursor);
-  std::set<PartitionId> ListDueHere() QUORATE_REQUIRES(reporting_);
-  void UpdateHere(PartitionId partition) QUORATE_REQUIRES(reporting_);
-  Result<Count> CountHere(PartitionId partition) QUORATE_REQUIRES(reporting_);
-  Result<std::uint64_t> MeasureClosed(const StoredRepository& stored) const;
+  Delay FindUncounted(const ScannedReplica& replica) const;
+  Status CountHere(PartitionId partition);
+  Result<std::uint64_t> Measure(const StoredRepository& stored) const;
 
   const Deps deps_;
   const std::uint64_t run_ = deps_.env.random.Next() | 1U;  // Identifies this process in cursors.
@@ -130,21 +128,25 @@ class Quotas {
   std::set<std::string> polled_scopes_;
   std::chrono::nanoseconds next_poll_{0};
 
-  Mutex reporting_;  // Held while the replicas of this node are read.
-  Report here_ QUORATE_GUARDED_BY(reporting_);
-  ChangeJournal here_changes_;
-  Seen here_seen_ QUORATE_GUARDED_BY(reporting_);
-  std::uint64_t replicas_seen_ QUORATE_GUARDED_BY(reporting_) = 0;
-  std::uint64_t closings_seen_ QUORATE_GUARDED_BY(reporting_) = 0;
-  std::set<PartitionId> again_ QUORATE_GUARDED_BY(reporting_);  // They were open, or not readable.
+  Mutex reporting_;  // Held while the replicas of this node are counted. Locked before mutex_.
   std::chrono::nanoseconds here_expires_ QUORATE_GUARDED_BY(reporting_){0};
 
-  Mutex summing_;  // Held while a survey changes the members below. Locked before mutex_.
-  Seen summed_ QUORATE_GUARDED_BY(summing_);
-  std::map<NodeId, Cursor> cursors_ QUORATE_GUARDED_BY(summing_);  // This node is 0.
-  mutable Mutex mutex_;
+  mutable Mutex mutex_;                                      // Locked before the catalog's.
+  std::set<std::string> scopes_ QUORATE_GUARDED_BY(mutex_);  // Those that have a quota.
+  Report here_ QUORATE_GUARDED_BY(mutex_);
+  ChangeJournal here_changes_;
+  std::map<NodeId, Cursor> cursors_ QUORATE_GUARDED_BY(mutex_);  // This node is 0.
   std::map<PartitionId, Counted> counted_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, Sum> sums_ QUORATE_GUARDED_BY(mutex_);
+
+  const ReplicaScanner::Subscription subscription_ = deps_.queues.scanner.Subscribe(
+      ReplicaScanner::Feed::kPassesAndChanges, std::bind_front(&Quotas::NoteReplica, this));
+  ReplicaQueue uncounted_{deps_.queues,
+                          {.name = "sum_usage",
+                           .feed = ReplicaScanner::Feed::kPassesAndChanges,
+                           .find_due = std::bind_front(&Quotas::FindUncounted, this),
+                           .process = [this](PartitionId id, const auto&) { return CountHere(id); },
+                           .retry_after = {}}};
 };
 
 }  // namespace quorate::cluster

@@ -15,7 +15,6 @@
 #include "base/mutex.h"
 #include "cluster/clock/clock_watch.h"
 #include "cluster/cluster_status.h"
-#include "cluster/common/change_journal.h"
 #include "cluster/common/node_events.h"
 #include "cluster/common/sweep_pace.h"
 #include "cluster/common/task_group.h"
@@ -216,8 +215,6 @@ class Node::Impl {
   std::unique_ptr<VolumeMarks> marks_;
   std::atomic<bool> marking_fails_{false};
   const std::shared_ptr<StoreDamage> store_damage_ = std::make_shared<StoreDamage>(env_.clock);
-  // The replicas that were created, opened or destroyed, or whose stored members have changed.
-  const std::shared_ptr<ChangeJournal> replica_changes_ = std::make_shared<ChangeJournal>();
   const std::shared_ptr<ChangedReplicas> changed_ = std::make_shared<ChangedReplicas>();
   ReplicaScanner scanner_{{.clock = env_.clock,
                            .changed = *changed_,

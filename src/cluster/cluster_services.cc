@@ -155,12 +155,10 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                       .provisioner = provisioner_,
                       .links = network_.links}),
       waker_({.stores = *base_.stores,
-              .records = base_.records,
               .registry = base_.registry,
-              .catalog = local_.catalog,
-              .repositories = local_.repositories,
               .roles = roles_,
               .placement = placement_,
+              .queues = local_.queues,
               .open_max = base_.options.open_partitions_max}),
       balancer_({.env = base_.env,
                  .records = base_.records,
@@ -331,7 +329,7 @@ void ClusterServices::AddTasks() {
     hibernation_.ForgetDeleted(
         [this](PartitionId id) { return local_.catalog.FindName(id).has_value(); });
   });
-  placing_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
+  waking_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
   arriving_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] { arrival_.Poll(); });
   arriving_.Add("take_over", {500ms}, [this] { return takeover_.Poll(arrival_.is_complete()); });
   evicting_.Add("close_surplus", {500ms}, [this] { hibernation_.Evict(); });
@@ -436,6 +434,16 @@ void ClusterServices::EndIfDiskHangs() {
         Code::kUnavailable,
         "the disk has not answered for 30 seconds; the other nodes continue without this one: " +
             network_.disk_stalls.Problem()));
+  }
+}
+
+// On another thread, a plan with the former name could mark the group as complete afterwards.
+void ClusterServices::NoteRenamed(PartitionId partition) {
+  if (!QUORATE_INJECTED(injected_bugs, overlook_renames)) {
+    placing_.Post([this, partition] {
+      placement_.Reconsider(partition);
+      waker_.NoteRenamed(partition);
+    });
   }
 }
 

@@ -94,6 +94,7 @@ class ClusterServices {
     Scrubber& scrubber;
     ProcessProbe& probe;
     Quotas& quotas;
+    const ReplicaQueue::Deps& queues;
     access::AccessTable& access;
     std::function<NodeReport()> report;              // Describes this node. Blocks.
     std::function<void(RpcServer&)> register_calls;  // The other calls of the status.
@@ -114,7 +115,6 @@ class ClusterServices {
 
   NodeCommands& commands() { return commands_; }
   const RemovalWaits& removal_waits() const { return removal_waits_; }
-  GroupWaker& waker() { return waker_; }
   Creators& creators() { return creators_; }
   MissedPurges& missed_purges() { return missed_purges_; }
   ReplicaLocator& locator() { return locator_; }
@@ -141,6 +141,8 @@ class ClusterServices {
   Status CheckWithinShare(const std::string& name);  // As in Node.
   // OwnIdentity has changed.
   void AnnounceSoon() { announcing_.RunNow(); }
+  // A read replica may have to take or drop the repository.
+  void NoteRenamed(PartitionId partition);
   void RepairSoon() {
     repairing_.Post([this] { static_cast<void>(repair_.Poll()); });
   }
@@ -208,6 +210,7 @@ class ClusterServices {
 
   PeriodicTasks watching_{base_.env.TasksOn(base_.env.core)};  // Runs while the disk hangs.
   PeriodicTasks polling_{base_.env.TasksOn(base_.env.storage)};
+  PeriodicTasks waking_{base_.env.TasksOn(base_.env.storage)};
   // Each of these may wait for other nodes.
   PeriodicTasks placing_{base_.env.TasksOn(base_.env.watch)};
   PeriodicTasks evicting_{base_.env.TasksOn(base_.env.remote)};
@@ -216,9 +219,9 @@ class ClusterServices {
   PeriodicTasks discarding_{base_.env.TasksOn(base_.env.remote)};  // May take hours.
   PeriodicTasks maintaining_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks arriving_{base_.env.TasksOn(base_.env.remote)};
-  const std::array<PeriodicTasks*, 9> all_tasks_ = {&watching_,   &polling_,     &placing_,
-                                                    &evicting_,   &announcing_,  &repairing_,
-                                                    &discarding_, &maintaining_, &arriving_};
+  const std::array<PeriodicTasks*, 10> all_tasks_ = {
+      &watching_,  &polling_,    &placing_,     &evicting_, &announcing_,
+      &repairing_, &discarding_, &maintaining_, &arriving_, &waking_};
 };
 
 }  // namespace quorate::cluster

@@ -79,6 +79,7 @@ Status Node::Impl::Open() {
                     .scrubber = *scrubber_,
                     .probe = probe_,
                     .quotas = *quotas_,
+                    .queues = queues_,
                     .access = access_,
                     .report = [this] { return Report(); },
                     .register_calls = [this](RpcServer& rpc) { RegisterStatusCalls(rpc); },

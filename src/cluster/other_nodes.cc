@@ -416,7 +416,7 @@ void OtherNodes::Behind(PartitionId partition, ReplicaId leader) {
 
 void OtherNodes::Renamed(PartitionId partition) {
   if (rpc_.is_open()) {
-    services_->waker().NoteRenamed(partition);
+    services_->NoteRenamed(partition);
   }
 }
 

@@ -446,16 +446,6 @@ std::vector<std::pair<std::string, CatalogRecord>> Catalog::List() const {
   return {records_.begin(), records_.end()};
 }
 
-std::vector<std::pair<std::string, CatalogRecord>> Catalog::ListAfter(const std::string& name,
-                                                                      std::size_t count) const {
-  std::vector<std::pair<std::string, CatalogRecord>> records;
-  const MutexLock lock(mutex_);
-  for (auto at = records_.upper_bound(name); at != records_.end() && records.size() < count; ++at) {
-    records.emplace_back(*at);
-  }
-  return records;
-}
-
 std::vector<PartitionId> Catalog::ListPartitionsAfter(PartitionId partition,
                                                       std::size_t count) const {
   std::vector<PartitionId> ids;

@@ -113,10 +113,7 @@ class Catalog {
   bool IsDeleted(PartitionId partition) const;
   // In the order of names.
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
-  // At most `count` of them, for a caller that goes through all in several steps.
-  std::vector<std::pair<std::string, CatalogRecord>> ListAfter(const std::string& name,
-                                                               std::size_t count) const;
-  // The same in the order of ids, which a rename does not disturb.
+  // Returns at most `count` partitions in the order of ids, which a rename does not disturb.
   std::vector<PartitionId> ListPartitionsAfter(PartitionId partition, std::size_t count) const;
   // Every copy in memory of the meta partition has the entries up to here.
   Lsn position() const;

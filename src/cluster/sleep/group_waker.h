@@ -3,14 +3,13 @@
 // Groups that only lack a read replica have a queue of their own, so that a slow link delays no repair.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
-#include <map>
-#include <set>
-#include <string>
 
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "cluster/placement/placement.h"
+#include "cluster/scanner/replica_queue.h"
 
 namespace quorate::cluster {
 
@@ -23,40 +22,34 @@ class GroupWaker {
   // All outlive it.
   struct Deps {
     const NodeStores& stores;
-    const LocalRecords& records;
     const PartitionRegistry& registry;
-    const Catalog& catalog;
-    Repositories& repositories;
     const NodeRoles& roles;
-    Placement& placement;
+    const Placement& placement;
+    const ReplicaQueue::Deps& queues;
     std::size_t open_max;  // NodeOptions::open_partitions_max
   };
-  explicit GroupWaker(const Deps& deps) : deps_(deps) {}
+  explicit GroupWaker(const Deps& deps);
 
-  // Twice a second, on the thread of Placement::PlaceMembers(). Blocks.
+  // Twice a second, on one thread. Blocks.
   void Poll();
   // A read replica may have to take or drop the repository. Any thread.
-  void NoteRenamed(PartitionId partition);
+  void NoteRenamed(PartitionId partition) { unfit_.Add(partition); }
 
  private:
-  GroupPlan PlanClosed(PartitionId partition) const;
-  void ForgetStarted();
-  void FollowRenames();
-  void WakeUnfed();
-  void WakeIfUnfit(PartitionId partition, int& space);
+  enum class Need : std::uint8_t { kNothing, kMembers, kReadReplica };
+
+  Need FindNeed(const ScannedReplica& replica) const;
+  Delay FindLedHere(const ScannedReplica& replica) const;
+  Status WakeIfUnfit(PartitionId partition);
+  bool IsStarting(PartitionId partition, std::chrono::nanoseconds open_for) const;
+  int CountSlots() const;
 
   const Deps deps_;
-  NodesForReplicas nodes_;  // The next two hold for them.
-  std::string seen_up_to_;  // In the order of names.
-  bool seen_all_ = false;
-  std::uint64_t closings_ = 0;    // The cursor for Repositories::ClosedSince().
-  std::set<PartitionId> closed_;  // Not looked at since.
-  std::set<PartitionId> unfed_;   // They sleep without a read replica that should hold them.
-  // Woken here, and without a leader so far. The value is the number of polls since.
-  std::map<PartitionId, int> starting_;
-
-  Mutex mutex_;
-  std::set<PartitionId> renamed_ QUORATE_GUARDED_BY(mutex_);
+  mutable Mutex mutex_;
+  NodesForReplicas nodes_ QUORATE_GUARDED_BY(mutex_);  // As of the last pass.
+  ReplicaQueue unfit_;
+  ReplicaQueue unfed_;   // The groups sleep without a read replica that should hold them.
+  ReplicaQueue closed_;  // The groups wait here for all nodes to answer, and then enter unfit_.
 };
 
 }  // namespace quorate::cluster

@@ -269,6 +269,10 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                  .rpc = network_.rpc}) {
   RegisterCalls();
   AddTasks();
+  local_.queues.scanner.OnDeleted([this](PartitionId id) {
+    placement_.Forget(id);
+    hibernation_.Forget(id);
+  });
 }
 
 void ClusterServices::RegisterCalls() {
@@ -321,14 +325,7 @@ void ClusterServices::AddTasks() {
         [this](NodeId node) { return commands_.RemoveNode(node); });
   });
   placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
-  placing_.Add("forget_deleted_groups", {1min}, [this] {
-    if (!forgetting_.IsDue(local_.catalog.size())) {
-      return;
-    }
-    placement_.ForgetDeleted();
-    hibernation_.ForgetDeleted(
-        [this](PartitionId id) { return local_.catalog.FindName(id).has_value(); });
-  });
+  placing_.Add("forget_deleted_groups", {1min}, [this] { placement_.ForgetExpired(); });
   waking_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
   arriving_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] { arrival_.Poll(); });
   arriving_.Add("take_over", {500ms}, [this] { return takeover_.Poll(arrival_.is_complete()); });

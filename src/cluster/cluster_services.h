@@ -12,7 +12,6 @@
 
 #include "cluster/cluster_status.h"
 #include "cluster/common/periodic_tasks.h"
-#include "cluster/common/sweep_pace.h"
 #include "cluster/housekeeping/archive_wait.h"
 #include "cluster/housekeeping/missed_purges.h"
 #include "cluster/housekeeping/object_tasks.h"
@@ -195,7 +194,6 @@ class ClusterServices {
   Balancer balancer_;
   DescriptorPublisher publisher_;
   Hibernation hibernation_;
-  SweepPace forgetting_;  // Used by one task.
   CatchUp catch_up_;
   Takeover takeover_;
   Arrival arrival_;

@@ -484,22 +484,6 @@ TEST_F(ClusterTest, ANodeThatWasCutOffGetsWhatSleepingGroupsHave) {
   EXPECT_TRUE(Eventually([&] { return applied(2) >= applied(0); }));
 }
 
-TEST_F(ClusterTest, ANodeForgetsTheClosingOfADeletedRepositoryOnly) {
-  idle_close_after_ = std::chrono::milliseconds(100);
-  configure_ = [](NodeOptions& options) { options.sync_interval = std::chrono::milliseconds(30); };
-  World& world = Start(0);
-  const PartitionId stays = world.Create("stays").value()->partition();
-  ASSERT_TRUE(world.Create("goes"));
-  const auto closed = [&world] {
-    std::uint64_t cursor = 0;
-    return world.node->ClosedSince(cursor);
-  };
-  ASSERT_TRUE(Eventually([&] { return closed().size() == 2; }));
-
-  ASSERT_TRUE(world.Delete("goes"));
-  EXPECT_TRUE(Eventually([&] { return closed() == std::vector{stays}; }));
-}
-
 TEST_F(ClusterTest, APausedTaskRunsOnlyAfterItIsResumed) {
   configure_ = [](NodeOptions& options) { options.scrub_interval = milliseconds(100); };
   World& world = Start(0);
@@ -513,15 +497,6 @@ TEST_F(ClusterTest, APausedTaskRunsOnlyAfterItIsResumed) {
     Resume(task);
     EXPECT_TRUE(Eventually([&] { return runs(task) > 0; })) << task;
   }
-}
-
-TEST(PartitionRegistryTest, ForgetsTheLastLeaderOfADeletedPartitionOnly) {
-  PartitionRegistry registry;
-  registry.Remove(PartitionId{2}, ReplicaId{7});
-  registry.Remove(PartitionId{3}, ReplicaId{7});
-  registry.ForgetDeleted([](PartitionId id) { return id == PartitionId{2}; });
-  EXPECT_EQ(registry.LastLeader(PartitionId{2}), ReplicaId{7});
-  EXPECT_EQ(registry.LastLeader(PartitionId{3}), ReplicaId{});
 }
 
 }  // namespace

@@ -42,7 +42,6 @@ void Node::Impl::UseVersion(std::uint32_t version) {
 
 // docs/reference/metrics.md lists the names.
 void Node::Impl::StartTasks() {
-  constexpr int kRoundsPerForgetting = 12;
   const PeriodicTasks::Schedule round{.period = options_.sync_interval};
   if (others_ != nullptr) {
     local_tasks_.Add("drop_strays", round, [this] { DropStraysLater(); });
@@ -50,13 +49,6 @@ void Node::Impl::StartTasks() {
   local_tasks_.Add("finish_names", round, [this] { unfinished_->Poll(); });
   local_tasks_.Add("close_idle", round, [this] {
     repositories_->CloseIdle(env_.clock.Monotonic() - options_.idle_close_after);
-  });
-  local_tasks_.Add("forget_deleted", {kRoundsPerForgetting * round.period}, [this] {
-    if (!forgetting_.IsDue(catalog_->size())) {
-      return;
-    }
-    repositories_->ForgetDeleted();
-    registry_.ForgetDeleted([this](PartitionId id) { return catalog_->FindName(id).has_value(); });
   });
   local_tasks_.Add("drop_refused_packs", round, [this] {
     for (const std::shared_ptr<Partition>& partition : repositories_->OpenPartitions()) {

@@ -162,7 +162,7 @@ class Node {
   std::map<PartitionId, Lsn> ListOpen() const;
   // The open repositories that may be in no node's LedRepositories(), because their leader is changing.
   std::vector<PartitionId> ListElecting() const;
-  // Those that were closed since the last call with this cursor. A cursor begins at 0.
+  // Returns at least the repositories that were closed since the last call with this cursor. A cursor begins at 0.
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor,
                                        Closings which = Closings::kLedHere) const;
   // The repository from which one was forked, if that still exists. Reads memory only.

@@ -385,6 +385,7 @@ Status Node::Impl::OpenRepositories() {
                 scrubber_->Note(storage_id, finding, reason);
               }},
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
+  scanner_.OnDeleted([this](PartitionId id) { registry_.Forget(id); });
   leftovers_ = std::make_unique<ReplicaQueue>(
       queues_, MakeLeftoverSweep(env_.files, *data_, *records_, *repositories_));
   quotas_ = std::make_unique<Quotas>(

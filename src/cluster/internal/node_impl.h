@@ -16,7 +16,6 @@
 #include "cluster/clock/clock_watch.h"
 #include "cluster/cluster_status.h"
 #include "cluster/common/node_events.h"
-#include "cluster/common/sweep_pace.h"
 #include "cluster/common/task_group.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/disk_guard.h"
@@ -242,7 +241,6 @@ class Node::Impl {
   std::unique_ptr<RunningTime> running_time_;
   std::unique_ptr<UpgradeFinalizer> finalizer_;
   std::atomic<bool> strays_dropped_{false};
-  SweepPace forgetting_;  // Used by one task.
   std::unique_ptr<env::Strand> catalog_strand_;
   std::unique_ptr<Catalog> catalog_;
   std::unique_ptr<GroupCensus> census_;

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <atomic>
-#include <functional>
 #include <map>
 #include <memory>
 #include <vector>
@@ -37,16 +36,10 @@ class PartitionRegistry {
     const auto found = last_leaders_.find(id);
     return found == last_leaders_.end() ? ReplicaId{} : found->second;
   }
-  // Forgets the last leaders of the partitions that are gone. `exists` is called without the mutex.
-  void ForgetDeleted(const std::function<bool(PartitionId)>& exists) {
-    MutexLock lock(mutex_);
-    std::map<PartitionId, ReplicaId> deleted = last_leaders_;
-    lock.Unlock();
-    std::erase_if(deleted, [&exists](const auto& one) { return exists(one.first); });
-    lock.Lock();
-    for (const auto& [id, leader] : deleted) {
-      last_leaders_.erase(id);
-    }
+  // The repository was deleted.
+  void Forget(PartitionId id) {
+    const MutexLock lock(mutex_);
+    last_leaders_.erase(id);
   }
 
   // Null if it does not run.

@@ -154,20 +154,20 @@ void Placement::PlaceMembers() {
 }
 
 // A group that closes while this node leads it stays in the tables.
-void Placement::ForgetDeleted() {
-  const auto is_deleted = [this](PartitionId id) {
-    return id != kMetaPartition && !deps_.catalog.FindName(id);
-  };
-  const auto is_of_deleted = [&is_deleted](const auto& one) { return is_deleted(one.first); };
-  std::erase_if(rounds_, is_of_deleted);
+void Placement::Forget(PartitionId deleted) {
+  const MutexLock lock(mutex_);
+  complete_.erase(deleted);
+  deleted_.erase(deleted);
+  asked_.erase(deleted);
+  waits_.erase(deleted);
+}
+
+void Placement::ForgetExpired() {
+  std::erase_if(rounds_, [this](const auto& one) { return !deps_.registry.Find(one.first); });
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   const MutexLock lock(mutex_);
-  std::erase_if(complete_, is_deleted);
   std::erase_if(moves_, [now](const auto& one) { return one.second.until <= now; });
   std::erase_if(no_room_, [now](const auto& one) { return one.second <= now; });
-  std::erase_if(deleted_, is_of_deleted);
-  std::erase_if(asked_, is_of_deleted);
-  std::erase_if(waits_, is_of_deleted);
 }
 
 // Another attempt during a hand-over would start a second election.

@@ -65,7 +65,9 @@ class Placement {
   // Twice a second, on one thread.
   void PlaceMembers();
   // Now and then, on the same thread.
-  void ForgetDeleted();
+  void ForgetExpired();
+  // Any thread.
+  void Forget(PartitionId deleted);
 
   // Whether the group, which is led here, has all its members where they should be.
   bool IsComplete(PartitionId partition) const;

@@ -225,13 +225,9 @@ void Repositories::StartClosing(PartitionId id, Slot& slot, std::function<void()
     if (then) {
       then();
     }
-    {
-      const MutexLock lock(mutex_);
-      LastClosing& last = last_closing_[partition->id()];
-      closed_in_order_.erase(last.any);
-      last.any = ++closings_;
-      closed_in_order_.emplace(last.any, partition->id());
-      last.led = led ? last.any : last.led;
+    closed_.Add(id);
+    if (led) {
+      closed_as_leader_.Add(id);
     }
     options_.on_changed(id);
     Forget(id);
@@ -502,31 +498,10 @@ std::vector<std::shared_ptr<Partition>> Repositories::OpenPartitions() const {
 }
 
 std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor, Closings which) const {
-  const MutexLock lock(mutex_);
-  std::vector<PartitionId> closed;
-  for (auto next = closed_in_order_.upper_bound(cursor); next != closed_in_order_.end(); ++next) {
-    if (which == Closings::kAll || last_closing_.at(next->second).led > cursor) {
-      closed.push_back(next->second);
-    }
-  }
-  std::ranges::sort(closed);
-  cursor = closings_;
-  return closed;
-}
-
-// The callers of ClosedSince() have had one period to see them.
-void Repositories::ForgetDeleted() {
-  const MutexLock lock(mutex_);
-  const std::uint64_t seen = std::exchange(closings_at_last_sweep_, closings_);
-  for (auto next = closed_in_order_.begin();
-       next != closed_in_order_.end() && next->first <= seen;) {
-    if (catalog_.FindName(next->second)) {
-      ++next;
-    } else {
-      last_closing_.erase(next->second);
-      next = closed_in_order_.erase(next);
-    }
-  }
+  const ChangeJournal& journal = which == Closings::kAll ? closed_ : closed_as_leader_;
+  const auto closed = journal.ListAfter(std::exchange(cursor, journal.newest()));
+  return closed ? std::vector(closed->begin(), closed->end())
+                : catalog_.ListPartitionsAfter({}, std::numeric_limits<std::size_t>::max());
 }
 
 Result<StoredRepository> Repositories::ReadStored(PartitionId id) const {

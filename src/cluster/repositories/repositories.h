@@ -26,6 +26,7 @@
 #include "base/callback.h"
 #include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/common/change_journal.h"
 #include "cluster/common/limited_pool.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/repository.h"
@@ -134,8 +135,6 @@ class Repositories {
   std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
   // As Node::ClosedSince().
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor, Closings which) const;
-  // Now and then. Forgets the closings of deleted repositories that happened before the last call.
-  void ForgetDeleted();
   // As Node::ReadStored().
   Result<StoredRepository> ReadStored(PartitionId id) const;
   // Open or not. Blocks on the store.
@@ -287,6 +286,8 @@ class Repositories {
   Volumes& volumes_;
   LimitedPool openings_;  // Runs what opens a partition or removes one.
   env::Gauge& open_gauge_;
+  ChangeJournal closed_;
+  ChangeJournal closed_as_leader_;
 
   mutable Mutex mutex_;  // Guards the members below. Locked before the catalog's.
   quorate::Condition idle_;
@@ -298,15 +299,6 @@ class Repositories {
   std::set<PartitionId> dropping_ QUORATE_GUARDED_BY(mutex_);
   std::deque<VacancyWaiter> vacancy_waiters_ QUORATE_GUARDED_BY(mutex_);
   std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of Evict().
-  // The closings of partitions that this node led are numbered. Each partition keeps the number of its last one.
-  std::uint64_t closings_ QUORATE_GUARDED_BY(mutex_) = 0;
-  std::uint64_t closings_at_last_sweep_ QUORATE_GUARDED_BY(mutex_) = 0;
-  struct LastClosing {
-    std::uint64_t any = 0;
-    std::uint64_t led = 0;  // The last one at which this node led.
-  };
-  std::map<PartitionId, LastClosing> last_closing_ QUORATE_GUARDED_BY(mutex_);
-  std::map<std::uint64_t, PartitionId> closed_in_order_ QUORATE_GUARDED_BY(mutex_);  // By `any`.
   int retries_posted_ QUORATE_GUARDED_BY(mutex_) = 0;  // On their way through the core pool.
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
 };

@@ -42,6 +42,7 @@ class ReplicaScannerTest : public ::testing::Test {
     ++reads_;
     ScannedReplica replica{.partition = partition};
     if (catalog_.contains(partition)) {
+      replica.record.emplace();
       replica.member = log::Member();
     }
     return replica;
@@ -106,14 +107,18 @@ TEST_F(ReplicaScannerTest, OnlyADeletionReachesSubscribersWithoutChanges) {
   Ids slow;
   const auto subscription = Subscribe(Feed::kPassesAndChanges, follower);
   Subscribe(Feed::kSlowPasses, slow);
+  Ids deleted;
+  scanner_.OnDeleted([&deleted](PartitionId id) { deleted.push_back(id.value); });
+  changed_.Add(PartitionId{2});
   changed_.Add(PartitionId{1});
   changed_.Add(PartitionId{1});
   Delete(3);
 
   EXPECT_TRUE(scanner_.CatchUp(subscription));
 
-  EXPECT_EQ(follower, (Ids{1, 3}));
+  EXPECT_EQ(follower, (Ids{1, 2, 3}));
   EXPECT_EQ(slow, Ids{3});
+  EXPECT_EQ(deleted, Ids{3});
 }
 
 TEST_F(ReplicaScannerTest, CatchingUpWaitsForARequestedPassButNotForARepeatedOne) {

@@ -15,6 +15,14 @@ ReplicaScanner::Subscription ReplicaScanner::Subscribe(Feed feed, Offer offer) {
   return subscribers_.size() - 1;
 }
 
+void ReplicaScanner::OnDeleted(std::function<void(PartitionId)> forget) {
+  Subscribe(Feed::kPasses, [forget = std::move(forget)](const ScannedReplica& replica) {
+    if (!replica.record && replica.partition != kMetaPartition) {
+      forget(replica.partition);
+    }
+  });
+}
+
 void ReplicaScanner::RequestPass(Subscription subscription) {
   const MutexLock lock(mutex_);
   Subscriber& subscriber = subscribers_[subscription];

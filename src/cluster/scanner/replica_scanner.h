@@ -86,6 +86,8 @@ class ReplicaScanner {
 
   // `offer` must stay callable as long as anything calls the scanner.
   Subscription Subscribe(Feed feed, Offer offer);
+  // Reports each deleted repository, and again when its replica closes. A table of partitions erases its entry then.
+  void OnDeleted(std::function<void(PartitionId)> forget);
   // Begins a pass, in place of one that is under way.
   void RequestPass(Subscription subscription);
   // Begins a pass if none is under way or has begun within `interval`. CatchUp() does not wait for it.

@@ -52,10 +52,10 @@ void Hibernation::WakeForReturned() {
   }
 }
 
-void Hibernation::ForgetDeleted(const std::function<bool(PartitionId)>& exists) {
+void Hibernation::Forget(PartitionId deleted) {
   const MutexLock lock(mutex_);
   for (auto& [node, partitions] : left_behind_) {
-    std::erase_if(partitions, std::not_fn(exists));
+    partitions.erase(deleted);
   }
 }
 

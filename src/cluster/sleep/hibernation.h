@@ -60,8 +60,8 @@ class Hibernation {
   // Now and then. Wakes some of the groups that fell asleep while a member lacked entries, if its node can take them now.
   // A node that starts compares its logs with all others (CatchUp), so this need not survive a restart.
   void WakeForReturned();
-  // Now and then. A node that never returns would keep the groups that slept without it listed.
-  void ForgetDeleted(const std::function<bool(PartitionId)>& exists);
+  // A node that never returns would keep the groups that slept without it listed.
+  void Forget(PartitionId deleted);
   // Twice a second. If too many repositories are open here, those that were unused for longest sleep early, wherever they
   // are led.
   void Evict();

@@ -133,6 +133,18 @@ TEST_F(ClusterHoldsTest, ARemovalNamesACopy) {
   EXPECT_TRUE(WaitsFor("node 4 is copying it"));
 }
 
+TEST_F(ClusterHoldsTest, ACopyEndsWithItsRepository) {
+  configure_ = [](NodeOptions& options) { options.copy_bytes_per_second = 1; };
+  StartFour();
+  ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
+  ASSERT_TRUE(admin().RemoveNode(NodeId{3}));
+  ASSERT_TRUE(WaitsFor("node 4 is copying it"));
+
+  ASSERT_TRUE(nodes_[0]->Delete("a"));
+
+  EXPECT_TRUE(Eventually([&] { return nodes_[3]->logger.Count("partition not copied") > 0; }));
+}
+
 TEST_F(ClusterHoldsTest, ARemovalNamesTheLfsFilesOfARepositoryThatIsLost) {
   StartFour();
   // A file in place of a folder keeps the hand-over from ending before the voters are lost.

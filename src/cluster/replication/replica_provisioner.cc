@@ -493,7 +493,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, StorageId st
        .relatives = ListFoldersToLink(partition),
        .complete = old == Old::kLost,
        .cancelled = [this, partition,
-                     from] { return stopping_ || HasBetterSource(partition, from); },
+                     from] { return IsCancelled(partition) || HasBetterSource(partition, from); },
        .on_progress =
            [this, partition](std::uint64_t done, std::uint64_t all) {
              const MutexLock lock(mutex_);
@@ -502,7 +502,7 @@ Result<CopiedState> ReplicaProvisioner::Copy(PartitionId partition, StorageId st
              transfer.bytes = all;
            },
        .on_piece = [this, partition](std::size_t bytes) -> Status {
-         KeepPace(bytes);
+         KeepPace(partition, bytes);
          QUORATE_TRY(CheckSpace(partition));
          Status fits = deps_.guard.CheckInNeed(bytes);  // Indexes and records have no known size.
          if (!fits) {
@@ -535,9 +535,14 @@ bool ReplicaProvisioner::HasBetterSource(PartitionId partition, NodeId from) con
          std::ranges::any_of(busy_, [](const auto& one) { return one.second.urgent; });
 }
 
-void ReplicaProvisioner::KeepPace(std::size_t bytes) {
+// The source of a deleted repository answers like one that may come back, and the copy would keep its turn meanwhile.
+bool ReplicaProvisioner::IsCancelled(PartitionId partition) const {
+  return stopping_ || deps_.catalog.IsDeleted(partition);
+}
+
+void ReplicaProvisioner::KeepPace(PartitionId partition, std::size_t bytes) {
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
-  env::Sleep(pace_.Add(bytes, now) - now, [this] { return stopping_.load(); });
+  env::Sleep(pace_.Add(bytes, now) - now, [&] { return IsCancelled(partition); });
 }
 
 Status ReplicaProvisioner::CheckSpace(PartitionId partition) {

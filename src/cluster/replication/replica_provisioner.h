@@ -114,7 +114,8 @@ class ReplicaProvisioner {
   void ExpectRelativesOf(PartitionId partition);
   std::vector<std::string> ListFoldersToLink(PartitionId partition) const;
   bool HasBetterSource(PartitionId partition, NodeId from) const;
-  void KeepPace(std::size_t bytes);
+  bool IsCancelled(PartitionId partition) const;
+  void KeepPace(PartitionId partition, std::size_t bytes);
   Status CheckSpace(PartitionId partition);
   Status Replace(const ReplicaSwitch& change);
   Status CarryPacks(StorageId before, StorageId storage_id,

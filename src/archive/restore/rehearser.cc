@@ -12,12 +12,15 @@
 #include "archive/write/identity.h"
 #include "archive/write/positions.h"
 #include "cluster/common/overdue_jobs.h"
+#include "cluster/common/replica_count.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {
 namespace {
 
-constexpr std::chrono::seconds kBetweenRehearsals(1);
+// Even the smallest rehearsal takes a tenth of a processor second, for its process and its scratch node. So the nodes that
+// share a repository together begin one rehearsal in this time, which is 1.3 million in 30 days.
+constexpr std::chrono::seconds kBetweenRehearsals(2);
 constexpr std::chrono::minutes kRecordsReadEvery(1);
 constexpr std::chrono::hours kFirstRehearsalAfter(1);  // An import has ended by then.
 constexpr std::chrono::hours kManifestServesFor(1);
@@ -67,8 +70,16 @@ void Rehearser::Start() {
        .first = {}},
       [this] { return KeepRecords(); });
   if (is_on) {
-    rehearsing_.Add("rehearsals", {.period = kBetweenRehearsals},
-                    [this] { return RehearseNext(); });
+    rehearsing_.Add(
+        "rehearsals", {.period = std::chrono::seconds(1)}, [this, waited = 0]() mutable {
+          const std::size_t nodes =
+              std::min(deps_.node.meta().members().voters.size(), cluster::kDefaultReplicas);
+          if (++waited < Scaled(kBetweenRehearsals * std::max<int>(1, static_cast<int>(nodes)))) {
+            return Ok();
+          }
+          waited = 0;
+          return RehearseNext();
+        });
   }
   keeping_.Start();
   rehearsing_.Start();

@@ -31,7 +31,7 @@ constexpr std::int64_t kRecheckSeconds = 4;  // While the archive cannot be used
 constexpr std::int64_t kHangsAfterSeconds = 20;
 constexpr std::int64_t kLeaderFirstSeconds = 15;
 constexpr std::size_t kMeasuredAtOnce = 2000;
-constexpr std::size_t kComparedAtOnce = 20;
+constexpr std::size_t kComparedAtOnce = 10;  // Each takes about a millisecond of processor time.
 constexpr std::size_t kRecordedAtOnce = 1000;
 
 Result<std::deque<PartitionId>> ListPartitionsOf(cluster::Node& node) {

@@ -79,7 +79,7 @@ TEST_F(ReplicaScannerTest, PassesShareTheirReadsAndNothingIsReadAtRest) {
 }
 
 TEST_F(ReplicaScannerTest, ALatePassJoinsTheRoundWhichKeepsItsPace) {
-  Create(250);
+  Create(125);
   Ids early;
   Ids late;
   const auto first = Subscribe(Feed::kSlowPasses, early);
@@ -88,17 +88,17 @@ TEST_F(ReplicaScannerTest, ALatePassJoinsTheRoundWhichKeepsItsPace) {
   scanner_.Continue(first);
   scanner_.RequestPass(second);
   scanner_.Continue(second);
-  EXPECT_EQ(reads_, 100);
+  EXPECT_EQ(reads_, 50);
 
   for (int step = 0; step < 5; ++step) {
     env_.Pass(1s);
     scanner_.Continue(second);
   }
 
-  EXPECT_EQ(early.size(), 250U);
-  EXPECT_EQ(late.front(), 101U);
+  EXPECT_EQ(early.size(), 125U);
+  EXPECT_EQ(late.front(), 51U);
   EXPECT_THAT(late, ::testing::UnorderedElementsAreArray(early));
-  EXPECT_EQ(reads_, 350);
+  EXPECT_EQ(reads_, 175);
 }
 
 TEST_F(ReplicaScannerTest, OnlyADeletionReachesSubscribersWithoutChanges) {

@@ -25,8 +25,10 @@ namespace {
 using std::chrono::microseconds;
 
 constexpr std::size_t kPieceBytes = 1 << 20;
-constexpr std::uint64_t kStepBytesMin = 32
-                                        << 10;  // A small file or a folder costs the disk as much.
+// A small file or a folder costs the disk as much as so many bytes.
+constexpr std::uint64_t kStepBytesMin = 32 << 10;
+// The regular pass is in no hurry, and counts the processor time of a step too.
+constexpr std::uint64_t kRegularStepBytesMin = 128 << 10;
 constexpr std::chrono::minutes kSaveEvery(1);
 
 bool IsPartOfPack(std::string_view name) {
@@ -88,15 +90,16 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
   if (!listed_) {
     BeginPass();
   }
+  const std::uint64_t step_min = deps_.is_wanted ? kStepBytesMin : kRegularStepBytesMin;
   for (std::uint64_t bytes = 0; bytes < bytes_max;) {
     if (!files_.empty()) {
-      bytes += std::max(kStepBytesMin, QUORATE_TRY(ReadPiece()));
+      bytes += std::max(step_min, QUORATE_TRY(ReadPiece()));
     } else if (!lfs_files_.empty()) {
-      bytes += std::max(kStepBytesMin, QUORATE_TRY(ReadLfsPiece()));
+      bytes += std::max(step_min, QUORATE_TRY(ReadLfsPiece()));
     } else if (lfs_ranges_left_ > 0) {
       QUORATE_TRY(ListNextLfsFiles());
     } else if (!storage_ids_.empty()) {
-      bytes += kStepBytesMin;
+      bytes += step_min;
       const Status listed = ListNextReplica();
       if (env::IsShortage(listed)) {
         storage_ids_.push_front(storage_id_);

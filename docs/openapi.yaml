@@ -534,7 +534,7 @@ paths:
       operationId: downloadFile
       tags: [browsing]
       summary: Download a file
-      description: '[Downloads](using/downloads.md) describes the headers and checksums.'
+      description: '[Downloads](using/downloads.md) describes the checksums, and [its reference](reference/download_urls.md) the headers.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/filePath'}

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Tests that tools/references.py, tools/chart.py and tools/check_links.py notice each kind of mistake."""
+"""Tests that tools/references.py, tools/chart.py, tools/check_links.py and tools/manual_words.py notice each kind of mistake."""
 
 import shutil
 import subprocess
@@ -180,6 +180,15 @@ class ManualTest(unittest.TestCase):
                 self.write(name, written)
                 with self.subTest(written):
                     self.assertRegex(self.complaint("check_links.py"), "^$" if is_right else f"^{name}:1: no such file or heading")
+
+    def test_only_the_manual_counts_towards_its_limit(self) -> None:
+        for name in ("reference/a.md", "internals/a.md", "formats/a.md", "decisions/a.md", "developing.md", "openapi.yaml"):
+            self.write(f"{DOCS}/{name}", "not counted")
+        self.write(f"{DOCS}/start/a.md", "word\n" * 49_999)
+        self.write(f"{DOCS}/README.md", "last")
+        self.assertEqual(self.complaint("manual_words.py"), "")
+        self.write(f"{DOCS}/concepts/b.md", "more")
+        self.assertIn("Remove 1:", self.complaint("manual_words.py"))
 
     def test_base_names_are_unique(self) -> None:
         subprocess.run(["git", "init", "--quiet"], cwd=self.tree, check=True)

@@ -120,7 +120,9 @@ void GitLabServer::Impl::Describe(cluster::ProcessDescription& process) {
   }
   process.gitlab_writes = outbox_.InProgress();
   if (std::string warning = outbox_.Warning(); !warning.empty()) {
-    process.warnings.push_back(std::move(warning));
+    // `gitlab_not_notified`: A node cannot tell GitLab of committed writes.
+    process.conditions.push_back({"gitlab_not_notified", cluster::Severity::kWarning,
+                                  std::move(warning), "Let the node reach GitLab's internal API."});
   }
 }
 

@@ -25,6 +25,8 @@ PROGRESS_EVERY = 1000
 RATIO_MAX = 3
 LAG_SECONDS_MAX = 5
 WAIT_SECONDS = 3600
+RECORDS_PER_SECOND = 2000  # The catalog's leader schedules at least so many first rehearsals.
+SHARE_AFTER_RESTART_MAX = 0.25
 
 # By name: the value, its unit, and whether its ratio has a target.
 Figures = dict[str, tuple[float, str, bool]]
@@ -44,6 +46,10 @@ def run(node: Node, *arguments: str) -> str:
 def megabytes_on_disk(folder: pathlib.Path) -> float:
     """`du` fails if a running node removes a file, but still prints the sum."""
     return int(subprocess.run(["du", "--summarize", "--block-size=1", folder], capture_output=True, check=False).stdout.split()[0]) / 1e6
+
+
+def configure(archive: pathlib.Path, backup: str) -> str:
+    return f'[backup]\ntarget = "{archive}"\n{backup}\n[repositories]\ncreate_on_push = true\n'
 
 
 class Scale:
@@ -148,6 +154,23 @@ class Scale:
         run(self.node, "user", "create", name)
         wait_until(is_archived, "a manifest has the new user", WAIT_SECONDS)
 
+    def restart(self, config: str) -> None:
+        self.cluster.stop()
+        for node in self.cluster.nodes:
+            node.config = config
+        with concurrent.futures.ThreadPoolExecutor(len(self.cluster.nodes)) as pool:
+            list(pool.map(Node.start, self.cluster.nodes))
+
+    def share_after_restart(self) -> float:
+        """Of one core, while all walks and the rehearsals run. A short interval first makes every rehearsal due."""
+        self.restart(configure(self.archive, "rehearsal_interval_ms = 4000"))
+        time.sleep(5 + self.count / RECORDS_PER_SECOND)
+        self.restart(configure(self.archive, ""))
+        time.sleep(30 * self.bench.seconds)
+        seconds, used = 15 * self.bench.seconds, self.cluster.cpu_seconds()
+        time.sleep(seconds)
+        return (self.cluster.cpu_seconds() - used) / seconds
+
     def measure(self, count: int) -> Figures:
         creation = self.grow(count)
         self.wait_asleep()
@@ -184,7 +207,7 @@ def scale_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers
     archive = folder.resolve() / "archive"
     archive.mkdir(parents=True)
     # Rehearsals begin after an hour, at a pace of their own, and would count for the larger size alone.
-    cluster = Cluster(binary, folder, config=f'[backup]\ntarget = "{archive}"\nrehearsal_interval_ms = 0\n[repositories]\ncreate_on_push = true\n')
+    cluster = Cluster(binary, folder, config=configure(archive, "rehearsal_interval_ms = 0"))
     servers.append(cluster)
     cluster.start()
     scale, few = Scale(bench, cluster, archive), min(FEW, many // 2)
@@ -194,4 +217,7 @@ def scale_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers
         ratio = f"{value / base:.2f}x" if base else "unknown"
         target, met = (f"<= {RATIO_MAX}x", value <= RATIO_MAX * base) if has_target else ("", None)
         bench.row(f"{name}: {many} against {few}", ratio, target, f"{value:.1f} {unit} / {base:.1f} {unit}", met)
+    share = scale.share_after_restart()
+    target = f"<= {SHARE_AFTER_RESTART_MAX:.0%}"
+    bench.row(f"CPU of three nodes with {many} after a restart", f"{share:.0%}", target, "of one core", share <= SHARE_AFTER_RESTART_MAX)
     servers.pop().stop()

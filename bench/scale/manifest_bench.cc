@@ -181,11 +181,11 @@ class ManifestBench {
       user.name = fmt::format("user{}", i);
       user.administrator = true;
       user.token = "laptop";
-      QUORATE_CHECK(node_.ChangeAccess("bench").CreateUser(user));
+      QUORATE_CHECK(node_.metadata().ChangeAccess("bench").CreateUser(user));
       WriteManifest();
     });
     result_["deleted_user_ms"] = Measure(kChanges - 1, [this](std::uint64_t i) {
-      QUORATE_CHECK(node_.ChangeAccess("bench").DeleteUser(fmt::format("user{}", i)));
+      QUORATE_CHECK(node_.metadata().ChangeAccess("bench").DeleteUser(fmt::format("user{}", i)));
       WriteManifest();
     });
     result_["new_repository_ms"] = Measure(kChanges, [this](std::uint64_t i) {

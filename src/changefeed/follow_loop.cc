@@ -25,7 +25,7 @@ constexpr FollowProgress kFinished{.seen = Lsn{std::numeric_limits<std::uint64_t
 
 Result<std::shared_ptr<cluster::Repository>> AwaitRepository(cluster::Node& node,
                                                              const std::string& name) {
-  const auto find = [&](auto done) { node.FindRepository(name, std::move(done)); };
+  const auto find = [&](auto done) { node.repositories().Find(name, std::move(done)); };
   return env::Await<Result<std::shared_ptr<cluster::Repository>>>({.timeout = kOpeningTimeout},
                                                                   find)
       .value_or(Error(Code::kUnavailable, "the repository is still being opened"));
@@ -93,12 +93,12 @@ Status FollowLoop::BeginRound() {
 
 // None for a repository that was deleted.
 std::vector<std::string> FollowLoop::NamesFor(PartitionId partition) const {
-  const std::optional<std::string> repository = deps_.node.FindName(partition);
+  const std::optional<std::string> repository = deps_.node.catalog().FindName(partition);
   return repository ? follower_.NamesFor(*repository) : std::vector<std::string>();
 }
 
 void FollowLoop::NoteClosed() {
-  for (const PartitionId repository : deps_.node.ClosedSince(closed_cursor_)) {
+  for (const PartitionId repository : deps_.node.repositories().ClosedSince(closed_cursor_)) {
     for (const std::string& name : NamesFor(repository)) {
       const MutexLock lock(mutex_);
       Progress& progress = progress_[{repository, name}];
@@ -120,7 +120,7 @@ bool FollowLoop::IsDue(const Progress& progress, bool changed) const {
 
 std::set<FollowLoop::Work> FollowLoop::BeginLed() {
   std::set<Work> led;
-  for (const cluster::LedRepository& repository : deps_.node.LedRepositories()) {
+  for (const cluster::LedRepository& repository : deps_.node.repositories().ListLed()) {
     for (const std::string& name : follower_.NamesFor(repository.name)) {
       const Work& work = *led.emplace(repository.partition, name).first;
       const MutexLock lock(mutex_);
@@ -155,7 +155,7 @@ void FollowLoop::BeginOthers(const std::set<Work>& led) {
 
 // A node that ended had perhaps not dealt with everything, and nobody may use the repository for a while.
 void FollowLoop::FindAll(const std::function<bool(const std::string& name)>& wanted) {
-  const auto known = deps_.node.ListRepositories();
+  const auto known = deps_.node.repositories().List();
   for (const auto& repository : known ? *known : std::vector<cluster::RepositoryDescription>()) {
     if (std::ranges::any_of(follower_.NamesFor(repository.name), wanted)) {
       to_open_.insert(repository.partition);
@@ -216,20 +216,20 @@ void FollowLoop::Finish(const Work& work, const Result<FollowProgress>& done, bo
   } else if (!IsRoutine(done.error().code()) && after.failure != done.error().message()) {
     after.failure = done.error().message();
     deps_.logger.Warn("cannot follow the changes of a repository",
-                      {{"repository", deps_.node.FindName(work.first).value_or("")},
+                      {{"repository", deps_.node.catalog().FindName(work.first).value_or("")},
                        {"follower", work.second},
                        {"reason", after.failure}});
   }
 }
 
 Result<FollowProgress> FollowLoop::Follow(const Work& work) {
-  const std::optional<std::string> repository = deps_.node.FindName(work.first);
+  const std::optional<std::string> repository = deps_.node.catalog().FindName(work.first);
   return repository ? follower_.Follow(*repository, work.second) : kFinished;
 }
 
 // If the stored state cannot be validated, opening the repository shows why.
 Result<FollowProgress> FollowLoop::FollowClosed(const Work& work) {
-  if (const auto stored = deps_.node.ReadStored(work.first); stored && !stopping_) {
+  if (const auto stored = deps_.node.repositories().ReadStored(work.first); stored && !stopping_) {
     const Result<std::optional<std::int64_t>> due = follower_.FindDue(*stored, work.second);
     if (due && !due->has_value()) {
       return kFinished;
@@ -243,7 +243,7 @@ Result<FollowProgress> FollowLoop::FollowClosed(const Work& work) {
 
 // A replica may lack later changes. Then the node of a replica that has them finds them.
 Result<FollowProgress> FollowLoop::FollowAfterStart(const Work& work) {
-  if (const auto stored = deps_.node.ReadStored(work.first);
+  if (const auto stored = deps_.node.repositories().ReadStored(work.first);
       stored && !stored->has_unapplied && follower_.StoresProgressInRepository()) {
     if (const auto due = follower_.FindDue(*stored, work.second); due && !due->has_value()) {
       return kFinished;
@@ -257,7 +257,7 @@ Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
   if (stopping_) {
     return FollowProgress{};
   }
-  const std::optional<std::string> name = deps_.node.FindName(work.first);
+  const std::optional<std::string> name = deps_.node.catalog().FindName(work.first);
   if (!name) {
     return kFinished;
   }

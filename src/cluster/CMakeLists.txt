@@ -79,6 +79,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/objections.h
     liveness/peer_table.h
     liveness/rollback_detector.h
+    maintenance.h
+    membership.h
     meta/catalog.h
     meta/catalog_record.h
     meta/cluster_version.h
@@ -90,6 +92,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/running_time.h
     meta/upgrade_finalizer.h
     meta_copier.h
+    metadata.h
     node.h
     other_nodes.h
     own_identity.h
@@ -171,6 +174,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     repositories/replica_locator.h
     repositories/repositories.h
     repositories/unfinished_names.h
+    repository_manager.h
     rpc/calls.h
     rpc/init_call.h
     rpc/proto_calls.h
@@ -250,6 +254,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/objections.cc
     liveness/peer_table.cc
     liveness/rollback_detector.cc
+    maintenance.cc
+    membership.cc
     meta/catalog.cc
     meta/catalog_record.cc
     meta/cluster_version.cc
@@ -260,10 +266,9 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/running_time.cc
     meta/upgrade_finalizer.cc
     meta_copier.cc
+    metadata.cc
     node.cc
     node_disks.cc
-    node_format_change.cc
-    node_objects.cc
     node_opening.cc
     node_stale_reads.cc
     node_status.cc
@@ -351,6 +356,9 @@ quorate_module(cluster COLD SIMULATED_TESTS
     repositories/repositories_eviction.cc
     repositories/repositories_unchanged.cc
     repositories/unfinished_names.cc
+    repository_forks.cc
+    repository_format_change.cc
+    repository_manager.cc
     rpc/rpc_server.cc
     scanner/replica_queue.cc
     scanner/replica_scanner.cc

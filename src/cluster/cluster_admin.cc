@@ -22,10 +22,6 @@ namespace {
 
 constexpr std::chrono::seconds kWakeForTransferTimeout(5);
 
-Error StandsAlone() {
-  return Error(Code::kInvalidArgument, "this node stands alone");
-}
-
 Status CheckReplicaCount(std::size_t replicas) {
   if (replicas != kDefaultReplicas && replicas != kReplicasMax) {
     return Error(Code::kInvalidArgument, fmt::format("the number of replicas must be {} or {}",
@@ -85,6 +81,13 @@ Status Node::Impl::TransferElsewhere(PartitionId id, NodeId to) {
                                        FirstReplicaId(to));
 }
 
+Result<ClusterServices*> ClusterAdmin::FindServices() const {
+  if (impl_->others() == nullptr) {
+    return Error(Code::kInvalidArgument, "this node stands alone");
+  }
+  return &impl_->others()->services();
+}
+
 Status ClusterAdmin::TransferLeadership(PartitionId partition, NodeId to) {
   QUORATE_TRY(impl_->TransferLeadership(partition, to));
   impl_->others()->services().chosen_leaders().Choose(partition, to);
@@ -92,52 +95,39 @@ Status ClusterAdmin::TransferLeadership(PartitionId partition, NodeId to) {
 }
 
 Status ClusterAdmin::RemoveNode(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().commands().RemoveNode(node);
+  return QUORATE_TRY(FindServices())->commands().RemoveNode(node);
 }
 
 Status ClusterAdmin::KeepNode(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().commands().KeepNode(node);
+  return QUORATE_TRY(FindServices())->commands().KeepNode(node);
 }
 
 Status ClusterAdmin::DrainNode(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().commands().Drain(node);
+  return QUORATE_TRY(FindServices())->commands().Drain(node);
 }
 
 Status ClusterAdmin::EndDrain(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().commands().EndDrain(node);
+  return QUORATE_TRY(FindServices())->commands().EndDrain(node);
 }
 
 Status ClusterAdmin::ReplaceNode(NodeId node) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().commands().Replace(node);
+  return QUORATE_TRY(FindServices())->commands().Replace(node);
 }
 
 Status ClusterAdmin::MoveReplica(PartitionId partition, NodeId from, NodeId to) {
-  return impl_->others() == nullptr ? Status(StandsAlone())
-                                    : impl_->others()->services().commands().OrderMove(
-                                          partition, {.from = from, .to = to});
+  return QUORATE_TRY(FindServices())->commands().OrderMove(partition, {.from = from, .to = to});
 }
 
 Status ClusterAdmin::SetReplicas(std::size_t replicas) {
   QUORATE_TRY(CheckReplicaCount(replicas));
-  if (impl_->others() == nullptr) {
-    return StandsAlone();
-  }
-  ClusterServices& services = impl_->others()->services();
+  ClusterServices& services = *QUORATE_TRY(FindServices());
   QUORATE_TRY(services.commands().SetReplicas(replicas));
   services.notices().ShareCatalog();  // The next repository may be created through any node.
   return Ok();
 }
 
 Result<std::size_t> ClusterAdmin::DiscardKept(NodeId node) {
-  if (impl_->others() == nullptr) {
-    return StandsAlone();
-  }
-  ClusterServices& services = impl_->others()->services();
+  ClusterServices& services = *QUORATE_TRY(FindServices());
   if (node != impl_->id() &&
       std::ranges::count(services.ListNodes(), node, &NodeDescription::id) == 0) {
     return Error(Code::kNotFound, fmt::format("there is no node {}", node.value));
@@ -146,10 +136,7 @@ Result<std::size_t> ClusterAdmin::DiscardKept(NodeId node) {
 }
 
 Result<NodeLoad> ClusterAdmin::DescribeLoad(NodeId node) const {
-  if (impl_->others() == nullptr) {
-    return StandsAlone();
-  }
-  ClusterServices& services = impl_->others()->services();
+  ClusterServices& services = *QUORATE_TRY(FindServices());
   NodeLoad load = QUORATE_TRY(services.commands().DescribeLoad(node));
   load.waits_for = services.removal_waits().List(node);
   return load;
@@ -157,10 +144,7 @@ Result<NodeLoad> ClusterAdmin::DescribeLoad(NodeId node) const {
 
 Result<RoomForecast> ClusterAdmin::ForecastRoom(NodeId without, std::size_t replicas) const {
   QUORATE_TRY(replicas == 0 ? Ok() : CheckReplicaCount(replicas));
-  if (impl_->others() == nullptr) {
-    return StandsAlone();
-  }
-  return impl_->others()->services().commands().ForecastRoom(without, replicas);
+  return QUORATE_TRY(FindServices())->commands().ForecastRoom(without, replicas);
 }
 
 Result<std::vector<std::string>> ClusterAdmin::AskForRecovery() {

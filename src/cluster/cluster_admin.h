@@ -16,13 +16,25 @@
 
 namespace quorate::cluster {
 
+class ClusterServices;
+
 class ClusterAdmin {
  public:
-  explicit ClusterAdmin(Node& node) : impl_(node.impl_.get()) {}
+  explicit ClusterAdmin(const Node& node) : impl_(node.impl_.get()) {}
 
   // The partitions and nodes, with what the other nodes report. Blocks for two seconds at most if
   // one of them does not answer.
   Result<ClusterDescription> DescribeCluster() const;
+  // In the order of ids, the meta partition first. Blocks.
+  Result<std::vector<PartitionDescription>> DescribePartitions() const;
+  // Asks no other node, and leaves out the faults that others report of themselves. The summary has the partitions with
+  // a replica here, and counts sleeping ones by their members. Blocks.
+  ClusterDescription SummarizeLocally() const;
+  // Like DescribeCluster(), but beyond the first `listed` partitions with the same condition, those that
+  // are alike share a description.
+  Result<ClusterDescription> SummarizeCluster(std::size_t listed) const;
+  // At most `count` partitions of DescribeCluster(). REQUIRES: count > 0.
+  Result<PartitionPage> DescribePartitionsAfter(PartitionId after, std::size_t count) const;
   // Asks another node. `done` runs on any thread, within seconds. Nothing: the node does not answer.
   void DescribeProcess(NodeId node, Callback<std::optional<ProcessDescription>> done) const;
   // How the program around this node tests itself. `probe` may block for a few seconds, and is used until Node::Stop().
@@ -84,6 +96,8 @@ class ClusterAdmin {
   Result<FinalizeReport> Finalize();
 
  private:
+  Result<ClusterServices*> FindServices() const;
+
   Node::Impl* impl_;
 };
 

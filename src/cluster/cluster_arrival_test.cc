@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/fault_point.h"
+#include "cluster/cluster_admin.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/testing/cluster_fixture.h"
 
@@ -49,7 +50,8 @@ class ClusterArrivalTest : public ClusterTest {
     }
   }
   bool HasCaughtUp(std::size_t index) const {
-    return nodes_[index]->node->CheckCaughtUp() && nodes_[index]->node->CheckReady();
+    return nodes_[index]->node->membership().CheckCaughtUp() &&
+           nodes_[index]->node->membership().CheckReady();
   }
   bool AllCatchUp() const {
     return Eventually([this] {
@@ -68,7 +70,7 @@ class ClusterArrivalTest : public ClusterTest {
   }
   std::vector<std::uint64_t> ListNodes(std::size_t through) const {
     std::vector<std::uint64_t> ids;
-    for (const NodeDescription& node : nodes_[through]->node->DescribeNodes()) {
+    for (const NodeDescription& node : nodes_[through]->node->membership().DescribeNodes()) {
       ids.push_back(node.id.value);
     }
     return ids;
@@ -119,8 +121,8 @@ TEST_F(ClusterArrivalTest, NewNodesThatRestartStillWaitForTheirFirstCopies) {
     Start(i);
   }
   std::this_thread::sleep_for(20s);
-  EXPECT_FALSE(nodes_[1]->node->CheckCaughtUp());
-  EXPECT_FALSE(nodes_[2]->node->CheckCaughtUp());
+  EXPECT_FALSE(nodes_[1]->node->membership().CheckCaughtUp());
+  EXPECT_FALSE(nodes_[2]->node->membership().CheckCaughtUp());
 }
 
 TEST_F(ClusterArrivalTest, ASleepingReplicaThatLagsCatchesUpFirstAndAnEqualOneSleepsOn) {
@@ -128,7 +130,7 @@ TEST_F(ClusterArrivalTest, ASleepingReplicaThatLagsCatchesUpFirstAndAnEqualOneSl
   Form(3, {"a", "b"});
   ASSERT_TRUE(AllSleep());
   const auto applied = [this](std::size_t partition) {
-    return nodes_[2]->node->DescribePartitions()->at(partition).applied;
+    return nodes_[2]->node->admin().DescribePartitions()->at(partition).applied;
   };
   const Lsn unchanged = applied(2);
   Stop(2);
@@ -147,8 +149,8 @@ TEST_F(ClusterArrivalTest, ANodeWaitsForACutLinkButNeverAgain) {
   network_.Cut(Advertised(AddressOf(1)), Advertised(AddressOf(2)));
   Start(2);
   std::this_thread::sleep_for(20s);
-  EXPECT_TRUE(nodes_[2]->node->CheckReady());
-  EXPECT_FALSE(nodes_[2]->node->CheckCaughtUp());
+  EXPECT_TRUE(nodes_[2]->node->membership().CheckReady());
+  EXPECT_FALSE(nodes_[2]->node->membership().CheckCaughtUp());
   network_.Heal();
   ASSERT_TRUE(AllCatchUp());
   Stop(1);
@@ -197,7 +199,7 @@ TEST_F(ClusterArrivalTest, AnAddressAloneTakesNothingOverAndWaitsForTheCommand) 
   Stop(2);
   StartEmpty(2);
   std::this_thread::sleep_for(30s);
-  EXPECT_FALSE(nodes_[2]->node->CheckCaughtUp());
+  EXPECT_FALSE(nodes_[2]->node->membership().CheckCaughtUp());
   EXPECT_EQ(ListNodes(0), (std::vector<std::uint64_t>{1, 2, 3, 4}));
   ASSERT_TRUE(nodes_[0]->node->admin().RemoveNode(NodeId{3}));
   ASSERT_TRUE(AllCatchUp());
@@ -215,7 +217,7 @@ TEST_F(ClusterArrivalTest, TheOldDiskBringsBackARepositoryThatCouldNotMove) {
   Stop(wiped);
   StartEmpty(wiped);
   std::this_thread::sleep_for(40s);
-  EXPECT_FALSE(nodes_[wiped]->node->CheckCaughtUp());
+  EXPECT_FALSE(nodes_[wiped]->node->membership().CheckCaughtUp());
 
   Stop(wiped);
   std::filesystem::remove_all(DataOf(wiped));
@@ -245,7 +247,7 @@ TEST_F(ClusterArrivalTest, SuccessorsGetNoOtherVotesAndBothOldDisksCanReturn) {
   ASSERT_TRUE(nodes_[0]->Create("new"));
 
   EXPECT_LT(VotersOfLast(*nodes_[0]).back(), NodeId{6});
-  EXPECT_FALSE(nodes_[emptied[0].value - 1]->node->CheckWithinShare("other"));
+  EXPECT_FALSE(nodes_[emptied[0].value - 1]->node->membership().CheckWithinShare("other"));
   const ClusterDescription cluster = nodes_[0]->node->admin().DescribeCluster().value();
   for (const PartitionDescription& one : cluster.partitions) {
     const auto is_new = [](NodeId voter) { return voter >= NodeId{6}; };
@@ -313,7 +315,7 @@ TEST_F(ClusterArrivalTest, AnEmptyDiskWaitsForTheVoterThatItsRepositoryNeeds) {
   Stop(wiped);
   StartEmpty(wiped);
   std::this_thread::sleep_for(40s);
-  EXPECT_FALSE(nodes_[wiped]->node->CheckCaughtUp());
+  EXPECT_FALSE(nodes_[wiped]->node->membership().CheckCaughtUp());
 
   Start(voters[2].value - 1);
   ASSERT_TRUE(AllCatchUp());
@@ -332,7 +334,7 @@ TEST_F(ClusterArrivalTest, AnOldDiskThatReturnsLateDisplacesNoNode) {
   std::filesystem::rename(DataOf(2) + ".old", DataOf(2));
   Start(2);
   std::this_thread::sleep_for(20s);
-  EXPECT_FALSE(nodes_[2]->node->CheckCaughtUp());
+  EXPECT_FALSE(nodes_[2]->node->membership().CheckCaughtUp());
   EXPECT_EQ(ListNodes(0), (std::vector<std::uint64_t>{1, 2, 4}));
   EXPECT_EQ(Read(*nodes_[1], "a", "k"), "2");
 }
@@ -344,7 +346,7 @@ TEST_F(ClusterArrivalTest, ANodeWithoutAVoteIsNotReadyWithoutAMajority) {
   for (const NodeId voter : NodesBut(NodeOf(members.leader), members.voters, {})) {
     network_.Kill(Advertised(AddressOf(voter.value - 1)));
   }
-  EXPECT_TRUE(Eventually([&] { return !nodes_[3]->node->CheckContact(); }));
+  EXPECT_TRUE(Eventually([&] { return !nodes_[3]->node->membership().CheckContact(); }));
 }
 
 TEST_F(ClusterArrivalTest, ANodeWhoseCatalogStandsStillIsNotReadyOnceItRefusesTokens) {
@@ -355,7 +357,7 @@ TEST_F(ClusterArrivalTest, ANodeWhoseCatalogStandsStillIsNotReadyOnceItRefusesTo
   int refusing = 0;
   for (const auto& world : nodes_) {
     const bool takes_tokens = world->node->access().CheckCurrent().has_value();
-    EXPECT_EQ(world->node->CheckReady().has_value(), takes_tokens);
+    EXPECT_EQ(world->node->membership().CheckReady().has_value(), takes_tokens);
     refusing += takes_tokens ? 0 : 1;
   }
   EXPECT_GE(refusing, 1);

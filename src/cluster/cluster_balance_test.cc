@@ -39,7 +39,7 @@ class ClusterBalanceTest : public ClusterTest {
     }
     ASSERT_TRUE(Push(*nodes_[0], "origin", noise));
     for (const char* name : {"a", "b", "c", "d", "e"}) {
-      ASSERT_TRUE(nodes_[0]->node->Fork(
+      ASSERT_TRUE(nodes_[0]->node->repositories().Fork(
           {.from = "origin", .to = name, .actor = "ann", .stage_refs = [](auto&&...) {
              return Ok();
            }}));
@@ -124,7 +124,7 @@ TEST_F(ClusterBalanceTest, ReadsGoToAllReplicasAndWritesToOne) {
   Replicate("a");
   World& fourth = Start(3);
   for (std::size_t index = 0; index < 3; ++index) {
-    nodes_[index]->node->Announce("host:" + std::to_string(index + 1));
+    nodes_[index]->node->membership().Announce("host:" + std::to_string(index + 1));
   }
   const World::Found found = fourth.Find("a");
   ASSERT_FALSE(found);

@@ -65,7 +65,8 @@ class ClusterClockTest : public ClusterTest {
   }
   static std::chrono::hours HoursRun(World& node) {
     EXPECT_TRUE(Eventually([&] { return txn::AwaitSnapshot(node.node->meta()).has_value(); }));
-    return std::chrono::floor<std::chrono::hours>(node.node->running_time().Passed().value());
+    return std::chrono::floor<std::chrono::hours>(
+        node.node->metadata().running_time.Passed().value());
   }
   bool HasCondition(std::size_t index, const std::string& text) {
     const ClusterDescription cluster = nodes_[index]->node->admin().DescribeCluster().value();
@@ -98,7 +99,7 @@ class ClusterClockTest : public ClusterTest {
     int stamped = 0;
     for (const auto& node : nodes_) {
       for (const char* name : {"a", "b", "c"}) {
-        const Result<StoredRepository> stored = node->node->ReadStored(name);
+        const Result<StoredRepository> stored = node->node->repositories().ReadStored(name);
         stamped += stored && stored->snapshot.FindKey("prune/last").value() ? 1 : 0;
       }
     }
@@ -107,7 +108,7 @@ class ClusterClockTest : public ClusterTest {
   int CountPacks() const {
     int packs = 0;
     for (const auto& node : nodes_) {
-      const std::vector<RepositoryDescription> all = node->node->ListRepositories().value();
+      const std::vector<RepositoryDescription> all = node->node->repositories().List().value();
       for (const RepositoryDescription& repository : all) {
         const std::string root = DataDirectory::PartitionIn(node->options.data_directory,
                                                             FirstStorageId(repository.partition));
@@ -199,7 +200,7 @@ TEST_F(ClusterClockTest, NoStampIsBehindTheLeader) {
   leader.PassTo(std::chrono::hours(5));
   leader.clock.passed = std::chrono::hours(5) + std::chrono::minutes(59);
   for (const auto& node : nodes_) {
-    EXPECT_GE(node->node->running_time().Stamp().value(), leader.clock.passed.load());
+    EXPECT_GE(node->node->metadata().running_time.Stamp().value(), leader.clock.passed.load());
   }
 }
 

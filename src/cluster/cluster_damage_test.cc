@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "cluster/rpc/calls.h"
+#include "cluster/scrubbing/replica_checks.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
 #include "txn/blocking.h"
@@ -70,7 +71,7 @@ class ClusterDamageTest : public ClusterTest {
     return partition;
   }
   CheckReport Check(std::size_t index) {
-    return nodes_[index]->node->Check(*Open(*nodes_[index], "a"), {}).value();
+    return nodes_[index]->node->replica_checks().Run(*Open(*nodes_[index], "a"), {}).value();
   }
   void Restart(std::size_t index) {
     Stop(index);
@@ -88,12 +89,12 @@ class ClusterDamageTest : public ClusterTest {
     if (rots) {
       Rot(ListPacks(Data(2)).at(0));
       const std::shared_ptr<Repository> damaged = Open(*nodes_[2], "a");
-      ASSERT_TRUE(nodes_[2]->node->Check(*damaged, {}).value().replace_here);
+      ASSERT_TRUE(nodes_[2]->node->replica_checks().Run(*damaged, {}).value().replace_here);
       Stop(1);
-      nodes_[2]->node->ReplaceReplica(*damaged);
+      nodes_[2]->node->replica_checks().GiveUp(*damaged);
     } else {
       Stop(1);
-      nodes_[2]->node->ReplaceReplica(*Open(*nodes_[2], "a"));
+      nodes_[2]->node->replica_checks().GiveUp(*Open(*nodes_[2], "a"));
     }
 
     Restart(2);
@@ -137,7 +138,8 @@ TEST_F(ClusterDamageTest, OneOfFiveReplicasIsReplacedOnceALostNodeIsRemoved) {
   ASSERT_TRUE(push);
   ASSERT_TRUE(Eventually([&] { return HasIntactPacks(2); }));
   Stop(4);
-  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(
+      Eventually([&] { return !nodes_[0]->node->membership().DescribeNodes().back().alive; }));
   Rot(ListPacks(Data(2)).at(0));
   ASSERT_TRUE(
       Eventually([&] { return nodes_[2]->logger.Count("damaged replica not replaced") > 0; }));
@@ -158,7 +160,8 @@ TEST_F(ClusterDamageTest, OneOfThreeReplicasKeepsServingBesideARemovedNode) {
   ASSERT_TRUE(Push(*nodes_[0], "a", "text"));
   ASSERT_TRUE(Eventually([&] { return HasIntactPacks(1) && VotersOf(*nodes_[1], "a") == 3; }));
   Stop(2);
-  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(
+      Eventually([&] { return !nodes_[0]->node->membership().DescribeNodes().back().alive; }));
   ASSERT_TRUE(
       Eventually([&] { return nodes_[0]->node->admin().RemoveNode(NodeId{3}).has_value(); }));
   ASSERT_TRUE(txn::AwaitSnapshot(nodes_[1]->node->meta()));
@@ -182,8 +185,8 @@ TEST_F(ClusterDamageTest, TwoReplicasThatChecksStopAtOnceAreReplaced) {
     Rot(ListPacks(Data(index)).at(0));
   }
 
-  nodes_[1]->node->ReplaceReplica(*Open(*nodes_[1], "a"));
-  nodes_[2]->node->ReplaceReplica(*Open(*nodes_[2], "a"));
+  nodes_[1]->node->replica_checks().GiveUp(*Open(*nodes_[1], "a"));
+  nodes_[2]->node->replica_checks().GiveUp(*Open(*nodes_[2], "a"));
 
   ASSERT_TRUE(Eventually([&] { return HasIntactPacks(1) && HasIntactPacks(2); }));
   for (const std::size_t index : {1U, 2U}) {
@@ -214,7 +217,12 @@ TEST_F(ClusterDamageTest, ACheckEndsTheReportOfDamageThatIsMended) {
   ASSERT_TRUE(Eventually([&] { return Findings(0).damaged == std::vector{partition}; }));
 
   std::filesystem::rename(intact, pack);
-  ASSERT_EQ(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}).value().replicas.front().found.found,
+  ASSERT_EQ(nodes_[0]
+                ->node->replica_checks()
+                .Run(*Open(*nodes_[0], "a"), {})
+                .value()
+                .replicas.front()
+                .found.found,
             0U);
 
   EXPECT_TRUE(Findings(0).damaged.empty());
@@ -224,7 +232,8 @@ TEST_F(ClusterDamageTest, ACheckThatStopsOnAnotherNodeMayBeRepeated) {
   ReplicatePack(1, internal::kCheckReplica,
                 [] { return Status(Error(Code::kCancelled, "the check was stopped")); });
 
-  const Result<CheckReport> report = nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {});
+  const Result<CheckReport> report =
+      nodes_[0]->node->replica_checks().Run(*Open(*nodes_[0], "a"), {});
 
   ASSERT_FALSE(report);
   EXPECT_EQ(report.error().code(), Code::kUnavailable);
@@ -253,13 +262,15 @@ TEST_F(ClusterDamageTest, AReplicaThatStaysBehindIsNotChecked) {
   const CheckReport report = Check(0);
   EXPECT_EQ(report.replicas[0].not_checked + report.replicas[1].not_checked, "");
   EXPECT_TRUE(report.replicas[2].not_checked.starts_with("its replica is behind"));
-  EXPECT_NE(nodes_[2]->node->Check(*behind, {}).value().replicas.front().not_checked, "");
+  EXPECT_NE(nodes_[2]->node->replica_checks().Run(*behind, {}).value().replicas.front().not_checked,
+            "");
 
   const auto free_space = [this](std::string_view) {
     nodes_[2]->mounts.SetSpace("", env::FreeSpace{.bytes = 1ULL << 40, .files = 1 << 30});
   };
   const std::shared_ptr<Repository> leader = Open(*nodes_[0], "a");
-  const CheckReport again = nodes_[0]->node->Check(*leader, {.on_step = free_space}).value();
+  const CheckReport again =
+      nodes_[0]->node->replica_checks().Run(*leader, {.on_step = free_space}).value();
   EXPECT_EQ(again.replicas[2].not_checked, "") << "the check waits for it";
 }
 
@@ -299,7 +310,7 @@ TEST_F(ClusterDamageTest, ACommitThatMeetsAFencedLeaderGoesToTheNextOne) {
   const std::shared_ptr<Repository> follower = Open(*nodes_[1], "a");
   ASSERT_TRUE(txn::AwaitSnapshot(follower->transactions()));
   ASSERT_TRUE(leader->transactions().status().leading);
-  nodes_[0]->node->ReplaceReplica(*leader);
+  nodes_[0]->node->replica_checks().GiveUp(*leader);
 
   const Status written = World::Write(*follower, "k", "2");
 
@@ -312,7 +323,7 @@ TEST_F(ClusterDamageTest, AFencedReplicaServesAfterARestartIfNoOtherIsIntact) {
       0, internal::kDescribeReplica, [] { return Status(Error(Code::kUnavailable, "no copy")); });
   Stop(1);
   Rot(ListPacks(Data(2)).at(0));
-  nodes_[2]->node->ReplaceReplica(*Open(*nodes_[2], "a"));
+  nodes_[2]->node->replica_checks().GiveUp(*Open(*nodes_[2], "a"));
   Rot(ListPacks(Data(0)).at(0));
 
   Restart(2);
@@ -347,13 +358,15 @@ TEST_F(ClusterDamageTest, ALateOrderDoesNotFenceTheCopyOfADamagedReplica) {
   Rot(ListPacks(Data(2)).at(0));
   const auto repair_first = [&](std::string_view step) {
     if (step.ends_with("is being replaced by a copy")) {
-      nodes_[2]->node->ReplaceReplica(*std::exchange(damaged, nullptr));
+      nodes_[2]->node->replica_checks().GiveUp(*std::exchange(damaged, nullptr));
       EXPECT_TRUE(HasLogged(2, "damaged replica deleted"));
     }
   };
 
-  const CheckReport report =
-      nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {.on_step = repair_first}).value();
+  const CheckReport report = nodes_[0]
+                                 ->node->replica_checks()
+                                 .Run(*Open(*nodes_[0], "a"), {.on_step = repair_first})
+                                 .value();
 
   EXPECT_TRUE(report.replicas.back().replaced);
   EXPECT_EQ(nodes_[2]->logger.Count("replica fenced"), 1U);

@@ -43,7 +43,7 @@ TEST_F(ClusterDiskTest, AFullNodeStoresNothingUntilItHasRoom) {
   Fill(2);
   EXPECT_TRUE(LeaveLastBehind());
   EXPECT_TRUE(Eventually([&] { return Refers(2); }));
-  EXPECT_TRUE(nodes_[0]->node->CheckWritable(*Open(*nodes_[0], "a")));
+  EXPECT_TRUE(nodes_[0]->node->repositories().CheckWritable(*Open(*nodes_[0], "a")));
 
   ASSERT_TRUE(Write(*nodes_[0], "a", "k", "last"));
   Free(2);
@@ -74,7 +74,9 @@ TEST_F(ClusterDiskTest, WithoutAMajorityThatHasRoomOnlyReadsGoOn) {
   Stop(0);
 
   EXPECT_EQ(Read(*nodes_[1], "a", "k"), "last");
-  const auto writable = [&] { return nodes_[1]->node->CheckWritable(*Open(*nodes_[1], "a")); };
+  const auto writable = [&] {
+    return nodes_[1]->node->repositories().CheckWritable(*Open(*nodes_[1], "a"));
+  };
   ASSERT_TRUE(Eventually([&] { return !writable(); }));
   Free(2);
   EXPECT_TRUE(Eventually([&] { return writable().has_value(); }));
@@ -100,7 +102,7 @@ TEST_F(ClusterDiskTest, OneNewNodeRelievesThreeFullOnes) {
     Fill(index);
   }
   ASSERT_TRUE(Eventually([&] {
-    return std::ranges::none_of(nodes_[0]->node->DescribeNodes(),
+    return std::ranges::none_of(nodes_[0]->node->membership().DescribeNodes(),
                                 [](const NodeDescription& node) { return node.problems.empty(); });
   }));
 

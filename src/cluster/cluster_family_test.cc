@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "cluster/scrubbing/replica_checks.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
 #include "env/testing/file_system_wrapper.h"
@@ -43,7 +44,8 @@ class ClusterFamilyTest : public ClusterTest {
     const auto stage = [](const auto&, const auto&, txn::Transaction& transaction) {
       return transaction.StageKey("k", std::nullopt, "1");
     };
-    return nodes_[0]->node->Fork({.from = from, .to = to, .actor = "ann", .stage_refs = stage});
+    return nodes_[0]->node->repositories().Fork(
+        {.from = from, .to = to, .actor = "ann", .stage_refs = stage});
   }
   void Upload(const std::string& name) {
     const std::shared_ptr<Repository> repository = Open(*nodes_[0], name);
@@ -60,7 +62,8 @@ class ClusterFamilyTest : public ClusterTest {
   bool AllSleep() {
     return Eventually([&] {
       return std::ranges::all_of(nodes_, [](const auto& node) {
-        return node->node->LedRepositories().empty() && node->node->ListElecting().empty();
+        return node->node->repositories().ListLed().empty() &&
+               node->node->repositories().ListElecting().empty();
       });
     });
   }
@@ -125,7 +128,8 @@ class ClusterFamilyTest : public ClusterTest {
   // The node meets the damage in a check of "a", and replaces nothing yet.
   void RotAndNotice(std::size_t node) {
     Rot(ListPacks(nodes_[node]->options.data_directory).at(0));
-    const CheckReport report = nodes_[node]->node->Check(*Open(*nodes_[node], "a"), {}).value();
+    const CheckReport report =
+        nodes_[node]->node->replica_checks().Run(*Open(*nodes_[node], "a"), {}).value();
     ASSERT_GT(report.replicas.front().found.found, 0U);
   }
   bool CountsDamaged(std::size_t node, std::size_t count) {
@@ -211,12 +215,12 @@ TEST_F(ClusterFamilyTest, AFamilyOutlivesTheForksInItsMiddle) {
   Start(*nodes_[2]);
 
   for (const auto& one : nodes_) {
-    EXPECT_TRUE(Eventually([&] { return one->node->ListFamily(first).size() == 3; }));
-    EXPECT_EQ(one->node->ListFamily(first).back(), last);
-    EXPECT_EQ(one->node->ListFamily(last).back(), first);
+    EXPECT_TRUE(Eventually([&] { return one->node->catalog().ListFamily(first).size() == 3; }));
+    EXPECT_EQ(one->node->catalog().ListFamily(first).back(), last);
+    EXPECT_EQ(one->node->catalog().ListFamily(last).back(), first);
   }
   ASSERT_TRUE(nodes_[1]->Delete("e"));
-  EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->ListFamily(first).empty(); }));
+  EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->catalog().ListFamily(first).empty(); }));
 }
 
 TEST_F(ClusterFamilyTest, ACopyFindsARelativeBeyondManyThatAreElsewhere) {
@@ -292,7 +296,8 @@ TEST_F(ClusterFamilyTest, UnsharingReachesEveryReplicaAndNamesThoseThatItMisses)
   ASSERT_TRUE(fork->transactions().SyncObjects());
 
   std::vector<NodeId> missed;
-  ASSERT_TRUE(nodes_[0]->node->Repack(*fork, {.everything = true, .unshares = true}, missed));
+  ASSERT_TRUE(
+      nodes_[0]->node->maintenance().Repack(*fork, {.everything = true, .unshares = true}, missed));
 
   EXPECT_EQ(missed, std::vector{NodeId{3}});
   for (const std::size_t node : {0U, 1U}) {
@@ -331,9 +336,9 @@ TEST_F(ClusterFamilyTest, PrunedObjectsLeaveAPackWhenItsLastForkIsDeleted) {
              ListPacks(node->options.data_directory).size() == 1;
     }));
   }
-  ASSERT_TRUE(
-      nodes_[0]->node->Fork({.from = "a", .to = "b", .actor = "ann", .stage_refs = stage_main}));
-  ASSERT_EQ(nodes_[0]->node->Prune(*origin, {}).value().objects, 3U);
+  ASSERT_TRUE(nodes_[0]->node->repositories().Fork(
+      {.from = "a", .to = "b", .actor = "ann", .stage_refs = stage_main}));
+  ASSERT_EQ(nodes_[0]->node->maintenance().Prune(*origin, {}).value().objects, 3U);
   for (const auto& node : nodes_) {
     objects::ObjectStore& store = Open(*node, "a")->objects();
     ASSERT_TRUE(Eventually([&] {
@@ -358,8 +363,8 @@ TEST_F(ClusterFamilyTest, DamageInASharedPackIsRepairedForSleepingRelatives) {
 
   {
     const std::shared_ptr<Repository> finder = Open(*nodes_[2], "c");
-    ASSERT_TRUE(nodes_[2]->node->Check(*finder, {}).value().replace_here);
-    nodes_[2]->node->ReplaceReplica(*finder);
+    ASSERT_TRUE(nodes_[2]->node->replica_checks().Run(*finder, {}).value().replace_here);
+    nodes_[2]->node->replica_checks().GiveUp(*finder);
   }
 
   ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
@@ -393,7 +398,12 @@ TEST_F(ClusterFamilyTest, OneCopyRepairsAllLinksOfADamagedPack) {
   const std::string data = nodes_[2]->options.data_directory;
   Rot(ListPacks(data).at(0));
 
-  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}).value().replicas.back().replaced);
+  ASSERT_TRUE(nodes_[0]
+                  ->node->replica_checks()
+                  .Run(*Open(*nodes_[0], "a"), {})
+                  .value()
+                  .replicas.back()
+                  .replaced);
 
   ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
   EXPECT_TRUE(CountsDamaged(2, 0));
@@ -438,7 +448,12 @@ TEST_F(ClusterFamilyTest, ForksAreCopiedIfTheOtherNodesHaveOtherPacks) {
   const std::string data = nodes_[2]->options.data_directory;
   Rot(std::ranges::max(ListPacks(data), {}, [](const auto& pack) { return file_size(pack); }));
 
-  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}).value().replicas.back().replaced);
+  ASSERT_TRUE(nodes_[0]
+                  ->node->replica_checks()
+                  .Run(*Open(*nodes_[0], "a"), {})
+                  .value()
+                  .replicas.back()
+                  .replaced);
 
   ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
   EXPECT_TRUE(CountsDamaged(2, 0));
@@ -461,7 +476,7 @@ TEST_F(ClusterFamilyTest, AFamilyThatIsDamagedEverywhereServesWhatItCanUntilOneF
   EXPECT_TRUE(Write(*nodes_[1], "c", "k", "2"));
 
   std::filesystem::rename(intact, pack);
-  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}));
+  ASSERT_TRUE(nodes_[0]->node->replica_checks().Run(*Open(*nodes_[0], "a"), {}));
 
   for (const std::size_t node : {0U, 1U, 2U}) {
     EXPECT_TRUE(CountsDamaged(node, 0));
@@ -485,7 +500,7 @@ TEST_F(ClusterFamilyTest, ASingleNodeGivesAFileThatWasPutBackToAllForks) {
   std::this_thread::sleep_for(std::chrono::seconds(5));
 
   std::filesystem::rename(intact, pack);
-  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}));
+  ASSERT_TRUE(nodes_[0]->node->replica_checks().Run(*Open(*nodes_[0], "a"), {}));
 
   EXPECT_TRUE(CountsDamaged(0, 0));
   EXPECT_FALSE(HasRottenPack(data));
@@ -498,7 +513,7 @@ TEST_F(ClusterFamilyTest, RelativesThatAreGivenUpTogetherShareTheirNewPack) {
   Rot(ListPacks(data).at(0));
 
   for (const char* name : {"a", "b", "c"}) {
-    nodes_[2]->node->ReplaceReplica(*Open(*nodes_[2], name));
+    nodes_[2]->node->replica_checks().GiveUp(*Open(*nodes_[2], name));
   }
 
   ASSERT_TRUE(Eventually([&] { return !HasRottenPack(data); }));
@@ -516,7 +531,7 @@ TEST_F(ClusterFamilyTest, DamageInASharedLfsFileIsRepairedForSleepingRelatives) 
   ASSERT_TRUE(AllSleep());
   Rot(path);
 
-  ASSERT_TRUE(nodes_[2]->node->Check(*Open(*nodes_[2], "c"), {}));
+  ASSERT_TRUE(nodes_[2]->node->replica_checks().Run(*Open(*nodes_[2], "c"), {}));
 
   EXPECT_TRUE(Eventually(
       [&] { return nodes_[2]->files.ReadFile(path).value() == file_ && CountNames(path) == 3; }));

@@ -27,7 +27,7 @@ class ClusterHoldsTest : public ClusterTest {
   }
   ClusterAdmin admin() { return nodes_[0]->node->admin(); }
   std::shared_ptr<Repository> HoldThird() { return HoldReplica(Open(*nodes_[2], "a")).value(); }
-  bool ThirdRefersElsewhere() { return nodes_[2]->node->FindOpenRepository("a") == nullptr; }
+  bool ThirdRefersElsewhere() { return nodes_[2]->node->repositories().FindOpen("a") == nullptr; }
   bool HasMoved() {
     return VotersOfLast(*nodes_[0]) == std::vector{NodeId{1}, NodeId{2}, NodeId{4}};
   }

@@ -71,8 +71,8 @@ TEST_F(ClusterHungDiskTest, PushesAndForksThroughAnotherNodeDoNotWaitForIt) {
   const auto stage = [](const auto&, const auto&, txn::Transaction& transaction) {
     return transaction.StageKey("k", std::nullopt, "forked");
   };
-  const Status forked =
-      nodes_[1]->node->Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
+  const Status forked = nodes_[1]->node->repositories().Fork(
+      {.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
   ASSERT_TRUE(forked) << forked.error().ToString();
 
   disk_.answers.Set();
@@ -83,13 +83,13 @@ TEST_F(ClusterHungDiskTest, AnIdleNodeNamesTheVolumeUntilItAnswers) {
   disk_.hangs = true;
   Node& node = *nodes_[0]->node;
   EXPECT_TRUE(Eventually([&] {
-    const Status ready = node.CheckContact();
+    const Status ready = node.membership().CheckContact();
     return !ready && ready.error().message().ends_with("DIR/partitions (objects)");
   }));
   EXPECT_FALSE(node.admin().DescribeCluster()->nodes.front().problems.empty());
 
   disk_.answers.Set();
-  EXPECT_TRUE(Eventually([&] { return node.CheckContact().has_value(); }));
+  EXPECT_TRUE(Eventually([&] { return node.membership().CheckContact().has_value(); }));
 }
 
 }  // namespace

@@ -56,8 +56,9 @@ TEST_F(ClusterTest, ANodeComesBackAtAnotherAddress) {
   moved.options.peer_address = "elsewhere";
   moved.options.join = {};
   EXPECT_EQ(Read(Start(moved), "a", "k"), "2");
-  EXPECT_TRUE(Eventually(
-      [&] { return nodes_[1]->node->DescribeNodes().back().peer_address == "elsewhere"; }));
+  EXPECT_TRUE(Eventually([&] {
+    return nodes_[1]->node->membership().DescribeNodes().back().peer_address == "elsewhere";
+  }));
 }
 
 TEST_F(ClusterTest, ACopyFromBeforeOthersJoinedIsNoticed) {

@@ -46,7 +46,8 @@ TEST_F(ClusterLeadersTest, AFarNodeLeadsOnlyWhatItIsGivenWhileItIsFar) {
     network_.SetDelay(AddressOf(0), AddressOf(other), std::chrono::milliseconds(75));
   }
   ASSERT_TRUE(Eventually([&] {
-    return HasHandicap(nodes_[1]->node->DescribeNodes().front().handicaps, Handicap::kFar);
+    return HasHandicap(nodes_[1]->node->membership().DescribeNodes().front().handicaps,
+                       Handicap::kFar);
   }));
   ASSERT_TRUE(nodes_[0]->Create("b"));
   EXPECT_TRUE(Eventually([&] { return FirstLeads(0); }));

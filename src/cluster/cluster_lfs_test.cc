@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "base/prng.h"
+#include "cluster/scrubbing/replica_checks.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
 #include "env/device_error.h"
@@ -226,8 +227,8 @@ TEST_F(ClusterLfsTest, ACheckAndAPurgeSayThatARepairDoesNotFit) {
   nodes_[0]->disk.Fill("/incoming/lfs-");
   std::filesystem::remove(PathOf(0, bytes));
 
-  const CheckReport checked = nodes_[0]->node->Check(*repository, {}).value();
-  const Result<PurgeReport> purged = nodes_[0]->node->Purge(
+  const CheckReport checked = nodes_[0]->node->replica_checks().Run(*repository, {}).value();
+  const Result<PurgeReport> purged = nodes_[0]->node->maintenance().Purge(
       *repository, {*git::ObjectId::FromHex(git::ObjectFormat::kSha256, id)}, {}, {});
 
   EXPECT_NE(checked.replicas.at(0).found.damages.at(0).reason.find("no space"), std::string::npos);
@@ -257,7 +258,7 @@ TEST_F(ClusterLfsTest, ACheckTakesNoFileForLostBecauseDescriptorsAreShort) {
   ShortOfDescriptors disk(world.files);
   world.node = Node::Open(world.options, world.EnvWith(disk, launcher_, world.logger)).value();
 
-  EXPECT_FALSE(world.node->Check(*Open(world, "art"), {}));
+  EXPECT_FALSE(world.node->replica_checks().Run(*Open(world, "art"), {}));
 
   EXPECT_FALSE(Open(world, "art")->objects().lfs().IsLost(Sha256(Content(0))));
   Stop(0);
@@ -308,8 +309,9 @@ TEST_F(ClusterLfsTest, AFileThatComesBackDuringACheckCostsNoReplica) {
     }
   };
 
-  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "art"), {.on_step = bring_back}));
-  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "art"), {}));
+  ASSERT_TRUE(
+      nodes_[0]->node->replica_checks().Run(*Open(*nodes_[0], "art"), {.on_step = bring_back}));
+  ASSERT_TRUE(nodes_[0]->node->replica_checks().Run(*Open(*nodes_[0], "art"), {}));
 
   for (std::size_t node = 0; node < 3; ++node) {
     EXPECT_TRUE(Serves(node, bytes)) << node;
@@ -356,7 +358,8 @@ TEST_F(ClusterLfsTest, ANodeThatLeavesHandsOverTheLastIntactCopy) {
 
   ASSERT_TRUE(nodes_[0]->node->admin().RemoveNode(NodeId{3}));
 
-  ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->DescribeNodes().size() == 2; }));
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[0]->node->membership().DescribeNodes().size() == 2; }));
   EXPECT_FALSE(std::filesystem::exists(last));
   EXPECT_TRUE(Serves(0, bytes) || Serves(1, bytes));
 }

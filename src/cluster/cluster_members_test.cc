@@ -20,7 +20,8 @@ TEST_F(ClusterTest, ARepositoryHasThreeVotersAlthoughANodeIsDrainedAndStopped) {
   Replicate("a");
   ASSERT_TRUE(nodes_[0]->node->admin().DrainNode(NodeId{3}));
   Stop(2);
-  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(
+      Eventually([&] { return !nodes_[0]->node->membership().DescribeNodes().back().alive; }));
   ASSERT_TRUE(nodes_[0]->Create("b"));
   ASSERT_TRUE(Write(*nodes_[0], "b", "k", "1"));
   EXPECT_EQ(VotersOf(*nodes_[0], "b"), 3U);
@@ -32,7 +33,8 @@ TEST_F(ClusterTest, ARepositoryHasThreeVotersAlthoughANodeIsDrainedAndStopped) {
 TEST_F(ClusterTest, ARefusedDrainNamesTheNodeThatIsDown) {
   Replicate("a");
   Stop(2);
-  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(
+      Eventually([&] { return !nodes_[0]->node->membership().DescribeNodes().back().alive; }));
 
   const Status drained = nodes_[0]->node->admin().DrainNode(NodeId{2});
 
@@ -55,12 +57,13 @@ TEST_F(ClusterTest, TheSecondOfTwoNodesIsOnlyACopy) {
 TEST_F(ClusterTest, ANodeThatRunsIsNotRemovedWhileANeededOneIsAway) {
   Replicate("a");
   Stop(2);
-  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(
+      Eventually([&] { return !nodes_[0]->node->membership().DescribeNodes().back().alive; }));
 
   const Status removed = nodes_[0]->node->admin().RemoveNode(NodeId{2});
   ASSERT_FALSE(removed);
   EXPECT_EQ(removed.error().code(), Code::kConflict);
-  EXPECT_FALSE(nodes_[0]->node->DescribeNodes()[1].leaving);
+  EXPECT_FALSE(nodes_[0]->node->membership().DescribeNodes()[1].leaving);
   EXPECT_EQ(nodes_[0]->node->admin().KeepNode(NodeId{2}).error().code(), Code::kConflict);
 }
 
@@ -97,10 +100,11 @@ TEST_F(ClusterTest, ARemovalIsTakenBack) {
   Start(1);
   ASSERT_TRUE(
       Eventually([&] { return nodes_[0]->node->admin().RemoveNode(NodeId{1}).has_value(); }));
-  EXPECT_TRUE(nodes_[0]->node->DescribeNodes().front().leaving);
+  EXPECT_TRUE(nodes_[0]->node->membership().DescribeNodes().front().leaving);
 
   ASSERT_TRUE(nodes_[0]->node->admin().KeepNode(NodeId{1}));
-  EXPECT_TRUE(Eventually([&] { return !nodes_[1]->node->DescribeNodes().front().leaving; }));
+  EXPECT_TRUE(
+      Eventually([&] { return !nodes_[1]->node->membership().DescribeNodes().front().leaving; }));
   EXPECT_TRUE(Write(*nodes_[0], "a", "k", "1"));
 }
 

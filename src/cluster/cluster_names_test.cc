@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/fault_point.h"
+#include "cluster/cluster_admin.h"
 #include "cluster/partition/partition.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"
@@ -27,7 +28,8 @@ class ClusterNamesTest : public ClusterTest {
   std::shared_ptr<Repository> CreateForPush() {
     Replicate("other");
     auto [done, result] = World::Promise<World::Found>();
-    nodes_[2]->node->CreateRepository({.name = "a", .removed_if_unchanged = true}, std::move(done));
+    nodes_[2]->node->repositories().Create({.name = "a", .removed_if_unchanged = true},
+                                           std::move(done));
     std::shared_ptr<Repository> created = result.get().value();
     EXPECT_EQ(Read(*nodes_[0], "a", "k"), "nothing");
     EXPECT_EQ(Read(*nodes_[1], "a", "k"), "nothing");
@@ -36,11 +38,11 @@ class ClusterNamesTest : public ClusterTest {
 
   std::future<Status> Release(std::shared_ptr<Repository> repository) {
     auto [done, result] = World::Promise<Status>();
-    nodes_[2]->node->ReleaseUnchanged(std::move(repository), std::move(done));
+    nodes_[2]->node->repositories().ReleaseUnchanged(std::move(repository), std::move(done));
     return std::move(result);
   }
 
-  bool IsListed() { return nodes_[2]->node->ListRepositories().value().size() == 2; }
+  bool IsListed() { return nodes_[2]->node->repositories().List().value().size() == 2; }
 };
 
 TEST_F(ClusterNamesTest, AChangeThatItsCreatorHasMissedKeepsIt) {
@@ -78,7 +80,7 @@ TEST_F(ClusterNamesTest, ADeletionThatHasWaitedSparesTheNextOfThatName) {
   Replicate("a");
   const auto start_deleting = [this](std::size_t index) {
     auto [done, result] = World::Promise<Status>();
-    nodes_[index]->node->DeleteRepository("a", std::move(done));
+    nodes_[index]->node->repositories().Delete("a", std::move(done));
     return std::move(result);
   };
   std::promise<void> may_close;
@@ -92,7 +94,7 @@ TEST_F(ClusterNamesTest, ADeletionThatHasWaitedSparesTheNextOfThatName) {
   holds.get_future().wait();
 
   std::future<Status> first = start_deleting(1);
-  EXPECT_TRUE(Eventually([&] { return nodes_[2]->node->FindOpenRepository("a") == nullptr; }));
+  EXPECT_TRUE(Eventually([&] { return nodes_[2]->node->repositories().FindOpen("a") == nullptr; }));
   std::future<Status> late = start_deleting(2);
   EXPECT_TRUE(first.get());
   EXPECT_TRUE(nodes_[1]->Create("a"));
@@ -108,8 +110,8 @@ TEST_F(ClusterNamesTest, ADeletionNeedsTheMajorityOfItsGroupOrForce) {
     Start(index);
   }
   World& first = *nodes_[0];
-  ASSERT_TRUE(
-      Eventually([&] { return first.node->DescribePartitions()->front().voters.size() == 5; }));
+  ASSERT_TRUE(Eventually(
+      [&] { return first.node->admin().DescribePartitions()->front().voters.size() == 5; }));
   ASSERT_TRUE(first.Create("a"));
   ASSERT_TRUE(Write(first, "a", "k", "old"));
   for (const NodeId voter : VotersOfLast(first)) {
@@ -120,13 +122,13 @@ TEST_F(ClusterNamesTest, ADeletionNeedsTheMajorityOfItsGroupOrForce) {
 
   const Status refused = first.Delete("a");
   ASSERT_FALSE(refused);
-  EXPECT_EQ(first.node->ListRepositories()->size(), 1U);
+  EXPECT_EQ(first.node->repositories().List()->size(), 1U);
 
   EXPECT_TRUE(Eventually([&] {  // The directory may be choosing a leader.
     auto [done, forced] = World::Promise<Status>();
-    first.node->DeleteRepository("a", std::move(done), WithoutMajority::kDelete);
+    first.node->repositories().Delete("a", std::move(done), WithoutMajority::kDelete);
     forced.wait();
-    return first.node->ListRepositories()->empty();
+    return first.node->repositories().List()->empty();
   }));
   EXPECT_GT(first.logger.Count("deletion forced"), 0);
 }
@@ -159,10 +161,10 @@ TEST_F(ClusterNamesTest, AForkIsNotFoundUntilItIsWhole) {
         return outcome;
       }};
 
-  EXPECT_FALSE(nodes_[0]->node->Fork(fork));
+  EXPECT_FALSE(nodes_[0]->node->repositories().Fork(fork));
   EXPECT_FALSE(nodes_[0]->Find("b"));
   outcome = Ok();
-  ASSERT_TRUE(nodes_[0]->node->Fork(fork));
+  ASSERT_TRUE(nodes_[0]->node->repositories().Fork(fork));
   EXPECT_EQ(Read(*nodes_[1], "b", "k"), "forked");
 }
 
@@ -175,8 +177,8 @@ TEST_F(ClusterNamesTest, AnUnfinishedForkIsNotReportedToExist) {
     return transaction.StageKey("k", std::nullopt, "forked");
   };
 
-  ASSERT_TRUE(
-      nodes_[0]->node->Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage}));
+  ASSERT_TRUE(nodes_[0]->node->repositories().Fork(
+      {.from = "a", .to = "b", .actor = "test", .stage_refs = stage}));
 
   EXPECT_EQ(nodes_[0]->Create("b").error().message(), "repository b exists already");
 }
@@ -185,7 +187,7 @@ TEST_F(ClusterNamesTest, ASlowForkEndsOnTheNodeThatIsOnlyACopy) {
   ASSERT_TRUE(Start(0).Create("a"));
   ASSERT_EQ(Read(Start(1), "a", "k"), "nothing");
 
-  const Status forked = nodes_[1]->node->Fork(
+  const Status forked = nodes_[1]->node->repositories().Fork(
       {.from = "a",
        .to = "b",
        .actor = "test",
@@ -211,8 +213,8 @@ TEST_F(ClusterNamesTest, ANodeForksWhileAReplicaMovesToIt) {
     return transaction.StageKey("k", std::nullopt, "forked");
   };
 
-  const Status forked =
-      fourth.node->Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
+  const Status forked = fourth.node->repositories().Fork(
+      {.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
 
   ASSERT_TRUE(forked) << forked.error().ToString();
   EXPECT_EQ(Read(fourth, "b", "k"), "forked");
@@ -234,7 +236,8 @@ TEST_F(ClusterNamesTest, AForkTakesTheLeadershipBack) {
     return transaction.StageKey("k", std::nullopt, "forked");
   };
 
-  const Status forked = node.Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
+  const Status forked =
+      node.repositories().Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
 
   ASSERT_TRUE(forked) << forked.error().ToString();
   EXPECT_EQ(Read(*nodes_[2], "b", "k"), "forked");
@@ -255,8 +258,8 @@ TEST_F(ClusterNamesTest, AForkOutlastsAnElectionDuringItsCommit) {
     return transaction.StageKey("k", std::nullopt, "forked");
   };
 
-  const Status forked =
-      nodes_[0]->node->Fork({.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
+  const Status forked = nodes_[0]->node->repositories().Fork(
+      {.from = "a", .to = "b", .actor = "test", .stage_refs = stage});
 
   ASSERT_TRUE(forked) << forked.error().ToString();
   restarted.get();
@@ -268,7 +271,7 @@ TEST_F(ClusterNamesTest, ANodeThatMissedAForkKeepsItsMajorityAlive) {
   Stop(2);
   const Result<git::SmallPush> push = Push(*nodes_[0], "a", "text");
   ASSERT_TRUE(push);
-  ASSERT_TRUE(nodes_[0]->node->Fork(
+  ASSERT_TRUE(nodes_[0]->node->repositories().Fork(
       {.from = "a",
        .to = "b",
        .actor = "test",

@@ -17,7 +17,7 @@ namespace {
 class ClusterQuotaTest : public ClusterTest {
  protected:
   void SetQuota(const std::string& scope, const access::Quota& quota) {
-    ASSERT_TRUE(nodes_[0]->node->ChangeAccess("test").SetQuota(scope, quota));
+    ASSERT_TRUE(nodes_[0]->node->metadata().ChangeAccess("test").SetQuota(scope, quota));
     for (const auto& node : nodes_) {
       ASSERT_TRUE(txn::AwaitSnapshot(node->node->meta()));
     }
@@ -70,7 +70,7 @@ TEST_F(ClusterQuotaTest, TheCounterBeginsWithEarlierPushesAndOutlastsTheQuota) {
   ASSERT_TRUE(Push(node, "a", "x"));
   EXPECT_EQ(Counter(node, "a"), earlier + pack_bytes_);
 
-  ASSERT_TRUE(node.node->ChangeAccess("test").RemoveQuota("*"));
+  ASSERT_TRUE(node.node->metadata().ChangeAccess("test").RemoveQuota("*"));
   ASSERT_TRUE(Push(node, "a", "x"));
   EXPECT_EQ(Counter(node, "a"), earlier + 2 * pack_bytes_);
 }
@@ -87,7 +87,7 @@ TEST_F(ClusterQuotaTest, ATotalIncludesClosedRepositoriesWithoutOpeningThem) {
   EXPECT_TRUE(
       Eventually([&] { return node.node->quotas().LimitsOf(partition).at(0).used_elsewhere > 0; }));
   EXPECT_FALSE(Push(node, "team/new", "x"));
-  EXPECT_EQ(node.node->FindOpenRepository("team/old"), nullptr);
+  EXPECT_EQ(node.node->repositories().FindOpen("team/old"), nullptr);
 }
 
 TEST_F(ClusterQuotaTest, ARenameMovesTheQuotaOfTheNameAndKeepsTheLowerLimits) {

@@ -16,7 +16,7 @@ class ClusterRenameTest : public ClusterTest {
  protected:
   static World::Found CreateReusing(World& node, const std::string& name) {
     auto [done, result] = World::Promise<World::Found>();
-    node.node->CreateRepository({.name = name, .reuses_name = true}, std::move(done));
+    node.node->repositories().Create({.name = name, .reuses_name = true}, std::move(done));
     return result.get();
   }
   // A creation is acknowledged shortly before the repository can be renamed.
@@ -34,7 +34,7 @@ TEST_F(ClusterRenameTest, OpenReplicasStayAndTakeTheName) {
     ASSERT_TRUE(RenameSoon(*nodes_[0], partition, name));
     ASSERT_TRUE(txn::AwaitSnapshot(nodes_[2]->node->meta()));
     EXPECT_EQ(held->name(), name);
-    EXPECT_EQ(nodes_[2]->node->FindName(partition), name);
+    EXPECT_EQ(nodes_[2]->node->catalog().FindName(partition), name);
     EXPECT_EQ(nodes_[2]->Find("m").value(), held);
     EXPECT_TRUE(World::Write(*held, name, "1"));
   }
@@ -56,7 +56,7 @@ TEST_F(ClusterRenameTest, ANodeThatMissedASwapKeepsBothReplicas) {
   ASSERT_TRUE(nodes_[0]->Rename(first, "b", true));
   network_.Resume(AddressOf(2));
 
-  ASSERT_TRUE(Eventually([&] { return nodes_[2]->node->FindName(first) == "b"; }));
+  ASSERT_TRUE(Eventually([&] { return nodes_[2]->node->catalog().FindName(first) == "b"; }));
   EXPECT_EQ(Open(*nodes_[2], "b"), held_first);
   EXPECT_EQ(Open(*nodes_[2], "spare"), held_first);
   EXPECT_EQ(Open(*nodes_[2], "a"), held_second);

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/testing/cluster_fixture.h"
 
 namespace quorate::cluster {
@@ -21,7 +22,8 @@ class FiveNodesTest : public ClusterTest {
     ASSERT_TRUE(Eventually([&] { return CountAlive() == 5; }));
   }
   std::ptrdiff_t CountAlive() {
-    return std::ranges::count(nodes_[0]->node->DescribeNodes(), true, &NodeDescription::alive);
+    return std::ranges::count(nodes_[0]->node->membership().DescribeNodes(), true,
+                              &NodeDescription::alive);
   }
   // So many nodes have a replica, and all of them sleep.
   bool SleepsWith(std::size_t voters) {
@@ -41,7 +43,7 @@ class FiveNodesTest : public ClusterTest {
 TEST_F(FiveNodesTest, ANodeThatIsCutOffBeginsNoRepositoryOnNodesThatAreLost) {
   ASSERT_NO_FATAL_FAILURE(StartAll());
   ASSERT_TRUE(Eventually(
-      [&] { return nodes_[0]->node->DescribePartitions()->front().voters.size() == 5; }));
+      [&] { return nodes_[0]->node->admin().DescribePartitions()->front().voters.size() == 5; }));
   Stop(3);
   Stop(4);
   network_.Cut(AddressOf(0), AddressOf(1));
@@ -84,7 +86,7 @@ TEST_F(FiveNodesTest, FullNodesGoBackToThreeReplicas) {
     node->mounts.SetSpace("", env::FreeSpace{.bytes = 0, .files = 1 << 30});
   }
   ASSERT_TRUE(Eventually([&] {
-    return std::ranges::none_of(nodes_[0]->node->DescribeNodes(),
+    return std::ranges::none_of(nodes_[0]->node->membership().DescribeNodes(),
                                 [](const NodeDescription& node) { return node.problems.empty(); });
   }));
 
@@ -113,11 +115,11 @@ TEST_F(FiveNodesTest, RepositoriesWakeWithinTheLimitOfOpenOnes) {
   // A finished group is open until it sleeps again, but takes no place from a client.
   std::size_t most_unfinished = 0;
   const auto count_unfinished = [&] {
-    auto unfinished = nodes_[0]->node->DescribePartitions().value();
+    auto unfinished = nodes_[0]->node->admin().DescribePartitions().value();
     std::erase_if(unfinished, [](const auto& one) { return one.voters.size() == 5; });
     const auto open = std::ranges::count_if(unfinished, [&](const auto& one) {
       return !one.repositories.empty() &&
-             nodes_[0]->node->FindOpenRepository(one.repositories.front()) != nullptr;
+             nodes_[0]->node->repositories().FindOpen(one.repositories.front()) != nullptr;
     });
     most_unfinished = std::max(most_unfinished, static_cast<std::size_t>(open));
     return unfinished.size();
@@ -134,7 +136,7 @@ TEST_F(FiveNodesTest, ANewRepositoryHasFiveVotersWhileTwoNodesAreDown) {
   ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[4], "a") == 5; }));
   ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->meta().members().voters.size() == 5; }));
   Stop(0);
-  EXPECT_EQ(Start(0).node->replicas(), 5U);
+  EXPECT_EQ(Start(0).node->membership().replicas(), 5U);
   ASSERT_EQ(Read(*nodes_[0], "a", "k"), "1");
   Stop(1);
   Stop(2);
@@ -169,7 +171,7 @@ TEST_F(FiveNodesTest, FiveReplicasNeedFiveNodesThatRun) {
   EXPECT_EQ(admin().SetReplicas(4).error().code(), Code::kInvalidArgument);
   EXPECT_THAT(admin().SetReplicas(5).error().message(),
               ::testing::HasSubstr("the cluster has 4; node 5 cannot be reached"));
-  EXPECT_EQ(nodes_[0]->node->CountReplicasKept(), 3U);
+  EXPECT_EQ(nodes_[0]->node->membership().CountReplicasKept(), 3U);
 }
 
 }  // namespace

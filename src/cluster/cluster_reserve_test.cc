@@ -33,7 +33,7 @@ class ClusterReserveTest : public ClusterTest {
   static std::shared_ptr<Repository> CreatePruned(World& node, const std::string& name) {
     std::shared_ptr<Repository> repository = node.Create(name).value();
     EXPECT_TRUE(Push(node, name, "unreachable"));
-    EXPECT_EQ(node.node->Prune(*repository, {}).value().objects, 3U);
+    EXPECT_EQ(node.node->maintenance().Prune(*repository, {}).value().objects, 3U);
     EXPECT_TRUE(repository->transactions().SyncObjects());
     return repository;
   }
@@ -51,7 +51,7 @@ class ClusterReserveTest : public ClusterTest {
       return Write(*nodes_[0], "a", "k", std::to_string(++value)) && !World::Read(*full, "k");
     }));
     const auto leader = Open(*nodes_[0], "a");
-    EXPECT_EQ(nodes_[0]->node->Prune(*leader, {}).value().objects, 3U);
+    EXPECT_EQ(nodes_[0]->node->maintenance().Prune(*leader, {}).value().objects, 3U);
     return pack;
   }
   void EraseOnFirst() {

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/digest.h"
+#include "cluster/cluster_admin.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/testing/cluster_fixture.h"
 
@@ -25,7 +26,7 @@ TEST_F(ClusterTest, ARestartWakesOnlyTheGroupsThatHaveChanged) {
     return nodes_[index]->metrics.Value("quorate_partitions_open") == 0;
   };
   const auto applied = [&](std::size_t index, std::size_t group) {
-    return nodes_[index]->node->DescribePartitions()->at(group).applied;
+    return nodes_[index]->node->admin().DescribePartitions()->at(group).applied;
   };
   ASSERT_TRUE(Eventually(
       [&] { return sleeps(0) && sleeps(1) && sleeps(2) && applied(0, 1) == applied(2, 1); }));
@@ -48,7 +49,7 @@ TEST_F(ClusterTest, ATransferOfTheLeadershipWakesTheGroup) {
            });
   }));
   Node& node = *nodes_[2]->node;
-  const NodeId next{node.DescribePartitions()->back().leader.value % 3 + 1};
+  const NodeId next{node.admin().DescribePartitions()->back().leader.value % 3 + 1};
 
   EXPECT_TRUE(
       Eventually([&] { return node.admin().TransferLeadership(partition, next).has_value(); }));
@@ -152,7 +153,7 @@ TEST_F(FallingAsleepTest, ALearnerWakesWhileItsLeaderWaits) {
 
 TEST_F(ClusterTest, AnIdleGroupReplacesItsLostLeader) {
   Replicate("a");
-  const auto leader = [&] { return nodes_[2]->node->DescribePartitions()->back().leader; };
+  const auto leader = [&] { return nodes_[2]->node->admin().DescribePartitions()->back().leader; };
   ASSERT_TRUE(Eventually([&] { return leader() != NodeId{}; }));
   const std::size_t lost = leader().value - 1;
   std::this_thread::sleep_for(std::chrono::seconds(2));  // Until it needs no heartbeats.
@@ -168,7 +169,8 @@ TEST_F(ClusterTest, ARepositoryThatWasClosedAloneGetsItsCopyWhenTheOtherNodeRetu
   Start(0);
   Start(1);
   Stop(1);
-  ASSERT_TRUE(Eventually([&] { return !nodes_[0]->node->DescribeNodes().back().alive; }));
+  ASSERT_TRUE(
+      Eventually([&] { return !nodes_[0]->node->membership().DescribeNodes().back().alive; }));
   ASSERT_TRUE(nodes_[0]->Create("a"));
   ASSERT_TRUE(Eventually([&] { return nodes_[0]->metrics.Value("quorate_partitions_open") == 0; }));
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/testing/seeds.h"
+#include "cluster/cluster_admin.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/meta/catalog.h"
@@ -104,7 +105,7 @@ class ClusterSummaryTest : public ClusterTest {
 
   static auto ReadAll(Node& node) {
     const ClusterDescription cluster = node.admin().DescribeCluster().value();
-    std::vector<PartitionDescription> here = node.DescribePartitions().value();
+    std::vector<PartitionDescription> here = node.admin().DescribePartitions().value();
     std::erase_if(here, [](const PartitionDescription& one) { return one.voters.empty(); });
     return std::tuple(VerdictsOf(cluster.partitions), VerdictsOf(here));
   }
@@ -113,8 +114,9 @@ class ClusterSummaryTest : public ClusterTest {
   static void Compare(Node& node) {
     EXPECT_TRUE(Eventually([&node] {
       const auto before = ReadAll(node);
-      const auto shortest = VerdictsOf(node.SummarizeCluster(0)->partitions);
-      const auto summary = std::tuple(shortest, VerdictsOf(node.SummarizeLocally().partitions));
+      const auto shortest = VerdictsOf(node.admin().SummarizeCluster(0)->partitions);
+      const auto summary =
+          std::tuple(shortest, VerdictsOf(node.admin().SummarizeLocally().partitions));
       if (before != ReadAll(node)) {
         return false;
       }
@@ -146,7 +148,7 @@ class ClusterSummaryTest : public ClusterTest {
       Start(world);
       return;
     }
-    const auto all = world.node->ListRepositories().value();
+    const auto all = world.node->repositories().List().value();
     const RepositoryDescription& one = all[random() % all.size()];
     const NodeId other{1 + random() % kNodeCount};
     switch (random() % 8) {
@@ -202,7 +204,7 @@ TEST_F(ClusterSummaryTest, SleepingGroupsAreCountedWithoutAskingForThemWhileNode
   for (std::size_t running = kNodeCount; running > 0; --running) {
     groups_asked_ = 0;
     // The catalog, and the ten ways to choose three of five nodes.
-    EXPECT_LE(nodes_[0]->node->SummarizeCluster(0)->partitions.size(), 11U);
+    EXPECT_LE(nodes_[0]->node->admin().SummarizeCluster(0)->partitions.size(), 11U);
     EXPECT_EQ(groups_asked_, 0U);
     CompareEverywhere();
     nodes_[running - 1]->Close();
@@ -211,7 +213,7 @@ TEST_F(ClusterSummaryTest, SleepingGroupsAreCountedWithoutAskingForThemWhileNode
 
 TEST_F(ClusterSummaryTest, ASleepingGroupThatHasLostAllReplicasIsNotCountedAsHealthy) {
   StartWith(10);
-  const PartitionId lost = nodes_[0]->node->ListRepositories()->back().partition;
+  const PartitionId lost = nodes_[0]->node->repositories().List()->back().partition;
   for (const auto& one : nodes_) {
     one->Close();
     static_cast<void>(one->DeleteReplica(lost));  // Two nodes have none.
@@ -219,19 +221,19 @@ TEST_F(ClusterSummaryTest, ASleepingGroupThatHasLostAllReplicasIsNotCountedAsHea
   }
   CompareEverywhere();
   for (const auto& one : nodes_) {
-    const ClusterDescription summary = one->node->SummarizeCluster(0).value();
+    const ClusterDescription summary = one->node->admin().SummarizeCluster(0).value();
     EXPECT_EQ(std::ranges::count(summary.partitions, false, &PartitionDescription::available), 1);
   }
 }
 
 TEST_F(ClusterSummaryTest, ASleepingReplicaThatCannotBeReadIsNotCountedAsHealthy) {
   StartWith(1);
-  const PartitionId partition = nodes_[0]->node->ListRepositories()->front().partition;
+  const PartitionId partition = nodes_[0]->node->repositories().List()->front().partition;
   nodes_[0]->Close();
   ASSERT_TRUE(nodes_[0]->DamageAppliedPosition(partition));
   Start(*nodes_[0]);
 
-  EXPECT_TRUE(nodes_[0]->node->SummarizeCluster(0)->partitions.back().fenced);
+  EXPECT_TRUE(nodes_[0]->node->admin().SummarizeCluster(0)->partitions.back().fenced);
 }
 
 TEST_F(ClusterSummaryTest, ANodeWithoutAReplicaListsARepositoryThatIsNotMarkedAsReadyYet) {
@@ -246,14 +248,14 @@ TEST_F(ClusterSummaryTest, ANodeWithoutAReplicaListsARepositoryThatIsNotMarkedAs
   }));
   ASSERT_TRUE(txn::AwaitSnapshot(outsider.meta()));
 
-  EXPECT_EQ(outsider.ListRepositories().value().size(), 1U);
+  EXPECT_EQ(outsider.repositories().List().value().size(), 1U);
   EXPECT_TRUE(outsider.admin().DescribeCluster()->partitions.back().available);
 }
 
 TEST_F(ClusterSummaryTest, ANodeWithAnOldCatalogShowsTheNewMembersOfASleepingGroup) {
   Resume("balance");
   StartWith(1);
-  const PartitionId partition = nodes_[0]->node->ListRepositories()->front().partition;
+  const PartitionId partition = nodes_[0]->node->repositories().List()->front().partition;
   const std::vector<NodeId> before = VotersOfLast(*nodes_[0]);
   std::vector<NodeId> free = {NodeId{1}, NodeId{2}, NodeId{3}, NodeId{4}, NodeId{5}};
   std::erase_if(free, [&before](NodeId node) { return std::ranges::count(before, node) > 0; });
@@ -262,7 +264,7 @@ TEST_F(ClusterSummaryTest, ANodeWithAnOldCatalogShowsTheNewMembersOfASleepingGro
   ASSERT_TRUE(Eventually([&] { return VotersOf(*nodes_[before.back().value - 1], "r/0") == 0; }));
   AwaitSleep();
   EXPECT_NE(VotersOfLast(*nodes_[0]), before);
-  EXPECT_EQ(nodes_[deaf_]->node->SummarizeCluster(0)->partitions.back().voters,
+  EXPECT_EQ(nodes_[deaf_]->node->admin().SummarizeCluster(0)->partitions.back().voters,
             VotersOfLast(*nodes_[0]));
   deaf_ = kNodeCount;
 }
@@ -275,12 +277,12 @@ TEST_F(ClusterSummaryTest, PagesAreCompleteAlsoIfNodesListNoIrregularGroups) {
     refuses_census_ = refuses;
     std::vector<PartitionDescription> paged;
     for (std::optional<PartitionId> next = PartitionId{}; next;) {
-      const PartitionPage page = node.DescribePartitionsAfter(*next, 3).value();
+      const PartitionPage page = node.admin().DescribePartitionsAfter(*next, 3).value();
       paged.insert(paged.end(), page.partitions.begin(), page.partitions.end());
       next = page.next;
     }
     EXPECT_EQ(VerdictsOf(paged), all);
-    EXPECT_EQ(VerdictsOf(node.SummarizeCluster(0)->partitions), all);
+    EXPECT_EQ(VerdictsOf(node.admin().SummarizeCluster(0)->partitions), all);
   }
 }
 
@@ -299,7 +301,8 @@ TEST_F(ClusterSummaryTest, TheSumsOfQuotasFollowEveryChange) {
                 std::tuple(repositories, packs * pack, largest));
     }
   };
-  ASSERT_TRUE(nodes_[0]->node->ChangeAccess("test").SetQuota("a/", {.total_bytes = 1 << 20}));
+  ASSERT_TRUE(
+      nodes_[0]->node->metadata().ChangeAccess("test").SetQuota("a/", {.total_bytes = 1 << 20}));
   expect("a/", 0, 0, "");
   ASSERT_TRUE(nodes_[0]->Create("a/1") && Push(*nodes_[0], "a/1", "x"));
   const PartitionId second = nodes_[4]->Create("a/2").value()->partition();
@@ -311,11 +314,12 @@ TEST_F(ClusterSummaryTest, TheSumsOfQuotasFollowEveryChange) {
   expect("a/", 2, 3, "a/2");
   ASSERT_TRUE(nodes_[0]->Rename(second, "b/2"));
   expect("a/", 1, 1, "a/1");
-  ASSERT_TRUE(nodes_[0]->node->ChangeAccess("test").SetQuota("b/", {.total_bytes = 1 << 20}));
+  ASSERT_TRUE(
+      nodes_[0]->node->metadata().ChangeAccess("test").SetQuota("b/", {.total_bytes = 1 << 20}));
   expect("b/", 1, 2, "b/2");
   ASSERT_TRUE(nodes_[0]->Delete("a/1"));
   expect("a/", 0, 0, "");
-  ASSERT_TRUE(nodes_[0]->node->ChangeAccess("test").RemoveQuota("b/"));
+  ASSERT_TRUE(nodes_[0]->node->metadata().ChangeAccess("test").RemoveQuota("b/"));
   expect("b/", 0, 0, "");
 }
 

@@ -44,12 +44,12 @@ TEST_F(ClusterTest, OneNodeBecomesThree) {
 
 TEST_F(ClusterTest, ANodeWithoutAReplicaFindsOneThatHasIt) {
   for (std::size_t index = 0; index < 4; ++index) {
-    Start(index).node->Announce("http-" + std::to_string(index + 1));
+    Start(index).node->membership().Announce("http-" + std::to_string(index + 1));
   }
   ASSERT_TRUE(
       Eventually([&] { return nodes_[0]->node->admin().DescribeCluster()->nodes.size() == 4; }));
   ASSERT_TRUE(nodes_[0]->Create("group/new"));
-  std::vector<NodeId> voters = nodes_[0]->node->DescribePartitions()->back().voters;
+  std::vector<NodeId> voters = nodes_[0]->node->admin().DescribePartitions()->back().voters;
   ASSERT_EQ(voters.size(), 3);
   World& fourth = **std::ranges::find_if(
       nodes_, [&](const auto& node) { return std::ranges::count(voters, node->node->id()) == 0; });
@@ -163,7 +163,7 @@ TEST_F(ClusterTest, AFourthNodeGetsItsShare) {
   EXPECT_TRUE(
       Eventually([&] { return replicas(4) == 1 && replicas(1) + replicas(2) + replicas(3) == 5; }));
   std::string moved;
-  const auto partitions = fourth.node->DescribePartitions();
+  const auto partitions = fourth.node->admin().DescribePartitions();
   ASSERT_TRUE(partitions);
   for (const PartitionDescription& partition : *partitions) {
     if (partition.id != kMetaPartition && std::ranges::count(partition.voters, NodeId{4}) > 0) {
@@ -190,7 +190,8 @@ TEST_F(ClusterTest, ANodeLeavesThatHasMissedItsRemoval) {
   std::promise<void> disk_answers;
   fourth.log.Post([answers = disk_answers.get_future()] { answers.wait(); });
   EXPECT_TRUE(nodes_[0]->node->admin().RemoveNode(NodeId{4}));
-  EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->DescribeNodes().size() == 3; }));
+  EXPECT_TRUE(
+      Eventually([&] { return nodes_[0]->node->membership().DescribeNodes().size() == 3; }));
   disk_answers.set_value();
 }
 
@@ -253,7 +254,8 @@ TEST_F(ClusterTest, ANodeWithAWrongClockDoesNotLead) {
   first.clock.ahead = seconds(5);
   EXPECT_TRUE(Eventually([&] {
     const Result<NodeLoad> load = second.node->admin().DescribeLoad(NodeId{1});
-    return load && load->leads == 0 && !second.node->DescribeNodes().front().problems.empty();
+    return load && load->leads == 0 &&
+           !second.node->membership().DescribeNodes().front().problems.empty();
   }));
   EXPECT_TRUE(Write(first, "a", "k", "v"));
 }
@@ -327,7 +329,7 @@ TEST_F(ClusterTest, ANodeWithAnOldCopyOfItsDataBecomesAnother) {
   EXPECT_EQ(Read(*nodes_[2], "old", "k"), "2");
   const auto members = [&] {
     std::vector<NodeId> ids;
-    for (const NodeDescription& member : nodes_[0]->node->DescribeNodes()) {
+    for (const NodeDescription& member : nodes_[0]->node->membership().DescribeNodes()) {
       ids.push_back(member.id);
     }
     return ids;
@@ -472,7 +474,7 @@ TEST_F(ClusterTest, ANodeThatWasCutOffGetsWhatSleepingGroupsHave) {
     return nodes_[index]->metrics.Value("quorate_partitions_open") == 0;
   };
   const auto applied = [&](std::size_t index) {
-    return nodes_[index]->node->DescribePartitions()->back().applied;
+    return nodes_[index]->node->admin().DescribePartitions()->back().applied;
   };
   ASSERT_TRUE(Eventually([&] { return sleeps(0) && sleeps(1) && sleeps(2); }));
   network_.Cut(AddressOf(2), AddressOf(0));

@@ -11,6 +11,7 @@
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/inventory_record.h"
 #include "cluster/recovery/recovery.h"
+#include "cluster/scrubbing/replica_checks.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
 #include "env/posix/file_system.h"
@@ -90,7 +91,7 @@ class ClusterWitnessTest : public ClusterTest {
     return nodes_[0]->node->admin().DescribeCluster()->nodes[0].findings.value();
   }
   Result<PruneReport> Prune(const PruneOptions& options = {}) {
-    return nodes_[0]->node->Prune(*Open(*nodes_[0], "a"), options);
+    return nodes_[0]->node->maintenance().Prune(*Open(*nodes_[0], "a"), options);
   }
   std::unique_ptr<kv::RocksDbStore> StopAndOpenStore(std::size_t index) {
     nodes_[index]->Close();
@@ -134,7 +135,7 @@ TEST_F(ClusterWitnessTest, TheStatusShowsWhatACheckHasFound) {
   Begin(1);
   Rot(ListPacks(Data(0)).at(0));
 
-  ASSERT_TRUE(nodes_[0]->node->Check(*Open(*nodes_[0], "a"), {}));
+  ASSERT_TRUE(nodes_[0]->node->replica_checks().Run(*Open(*nodes_[0], "a"), {}));
   EXPECT_EQ(Findings().damaged, std::vector{partition_});
 }
 
@@ -173,7 +174,8 @@ TEST_F(ClusterWitnessTest, ANodeThatHasLostAPackCatchesUpOnlyWithItsCopy) {
   std::filesystem::remove_all(Root(2) + "/objects/pack");
   Start(2);
 
-  ASSERT_TRUE(Eventually([&] { return nodes_[2]->node->CheckCaughtUp().has_value(); }));
+  ASSERT_TRUE(
+      Eventually([&] { return nodes_[2]->node->membership().CheckCaughtUp().has_value(); }));
   EXPECT_TRUE(Has(2, main_.blob));
 }
 

@@ -1,21 +1,12 @@
 #include "cluster/node.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
 #include <utility>
 
-#include "base/injected_bug.h"
 #include "cluster/cluster_admin.h"
-#include "cluster/common/no_local_replica.h"
-#include "cluster/common/replica_ids.h"
-#include "cluster/common/unsafe_options.h"
 #include "cluster/internal/node_impl.h"
-#include "cluster/repositories/open_repository.h"
 #include "env/wait.h"
-#include "git/ref_name.h"
-#include "git/repository_name.h"
 #include "objects/lfs_store.h"
 
 namespace quorate::cluster {
@@ -23,10 +14,6 @@ namespace {
 
 // How long Stop() waits for users of repositories to let go of them.
 constexpr std::chrono::milliseconds kHandlesTimeout(1000);
-
-Error BeingRecovered() {
-  return {Code::kUnavailable, "the cluster is being recovered; try again"};
-}
 
 }  // namespace
 
@@ -85,7 +72,7 @@ void Node::Impl::StartTasks() {
   meta_tasks_.Add("note_token_uses", round, [this] {
     // A use that is not noted now is noted when the token is used again.
     const std::vector<std::string> uses = access_.TakeFirstUses();
-    return uses.empty() ? Ok() : ChangeAccess("quorate").NoteUses(uses);
+    return uses.empty() ? Ok() : metadata_->ChangeAccess("quorate").NoteUses(uses);
   });
   meta_tasks_.Add("sum_usage", {.period = std::chrono::seconds(1), .first = {}},
                   [this] { quotas_->Poll(); });
@@ -223,114 +210,7 @@ void Node::Impl::Stop() {
   }
 }
 
-// Another node may have created it a moment ago.
-void Node::Impl::LookFor(const std::string& name, Callback<Status> then) {
-  if ((catalog_->Resolve(name) && !catalog_->IsUnfinishedFork(name)) || !meta_->has_others() ||
-      QUORATE_INJECTED(injected_bugs, trust_old_directory)) {
-    std::move(then)(Ok());
-    return;
-  }
-  meta_->transactions().ReadSnapshot(
-      [then = std::move(then)](const Result<txn::Snapshot>& current) mutable {
-        std::move(then)(current ? Ok() : Status(current.error()));
-      });
-}
-
-// A node that meets a deleted group may have missed that the name is in use again.
-void Node::Impl::FindRepository(const std::string& name, FindDone done) {
-  LookFor(name, [this, name, done = std::move(done)](const Status& current) mutable {
-    FindKnown(name, current,
-              [this, ticket = lookups_.Enter(), name,
-               done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
-                TaskGroup::Ticket held = std::move(ticket);
-                if (found || !internal::IsDeletedInGroup(found.error())) {
-                  held.reset();
-                  std::move(done)(std::move(found));
-                  return;
-                }
-                meta_->transactions().ReadSnapshot(
-                    [this, held = std::move(held), name,
-                     done = std::move(done)](const Result<txn::Snapshot>& read) mutable {
-                      const TaskGroup::Ticket last = std::move(held);
-                      FindKnown(name, read ? Ok() : Status(read.error()), std::move(done));
-                    });
-              });
-  });
-}
-
-// `current` says whether the catalog is as current as it must be.
-void Node::Impl::FindKnown(const std::string& name, const Status& current, FindDone done) {
-  const std::optional<CatalogRecord> record = catalog_->Find(name);
-  if (!current || (record && record->is_unfinished_fork())) {
-    repositories_->Refuse(std::move(done), current ? internal::NoSuch(name) : current.error());
-    return;
-  }
-  if (!record) {  // The caller may wait for a creation that turns out to be a fork.
-    done = [this, ticket = lookups_.Enter(), name,
-            answer = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
-      TaskGroup::Ticket held = std::move(ticket);
-      if (found && catalog_->IsUnfinishedFork(name)) {
-        found = internal::NoSuch(name);
-      }
-      held.reset();
-      std::move(answer)(std::move(found));
-    };
-  }
-  done = [this, done = std::move(done)](Result<std::shared_ptr<Repository>> found) mutable {
-    if (found) {
-      scrubber_->PassVerdictTo(**found);
-    }
-    std::move(done)(std::move(found));
-  };
-  repositories_->Find(name, others_ == nullptr
-                                ? std::move(done)
-                                : others_->services().locator().Wrap(name, std::move(done)));
-}
-
-void Node::Impl::DeleteRepository(std::string name, WithoutMajority without_majority,
-                                  std::optional<PartitionId> meant, Callback<Status> done) {
-  const std::string sought = name;
-  LookFor(sought, [this, name = std::move(name), without_majority, meant,
-                   done = std::move(done)](Status current) mutable {
-    if (!current) {
-      std::move(done)(std::move(current));
-      return;
-    }
-    const std::optional<CatalogRecord> record = catalog_->Find(name);
-    if (meant && (!record || record->partition != *meant)) {
-      std::move(done)(catalog_->FindName(*meant) ? internal::RenamedMeanwhile(name)
-                                                 : internal::NoSuch(name));
-      return;
-    }
-    const auto delete_here = [&](Callback<Status> then) {
-      if (record) {
-        repositories_->Delete(record->partition, std::move(then));
-      } else {  // Waits for a creation that is under way.
-        repositories_->Delete(name, std::move(then));
-      }
-    };
-    if (others_ == nullptr) {
-      delete_here(std::move(done));
-      return;
-    }
-    auto announce = [this, name, done = std::move(done)](Status deleted) mutable {
-      if (!deleted) {
-        std::move(done)(std::move(deleted));
-        return;
-      }
-      others_->services().notices().DeletedElsewhere(
-          name, [done = std::move(done)]() mutable { std::move(done)(Ok()); });
-    };
-    if (record && meta_->has_others() && !QUORATE_INJECTED(injected_bugs, delete_without_entry)) {
-      others_->services().deletion().Delete(name, record->partition, without_majority,
-                                            std::move(announce));
-    } else {
-      delete_here(std::move(announce));
-    }
-  });
-}
-
-Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {
+Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)), metadata_(*impl_->metadata_) {
 }
 
 Node::~Node() = default;
@@ -346,220 +226,40 @@ Result<std::unique_ptr<Node>> Node::Open(NodeOptions options, NodeEnv env) {
   return std::unique_ptr<Node>(new Node(std::move(impl)));
 }
 
-RunningTime& Node::running_time() {
-  return impl_->running_time();
+const Membership& Node::membership() const {
+  return *impl_->membership_;
 }
 
-const env::WallClock& Node::wall_clock() const {
-  return impl_->wall_clock();
+RepositoryManager& Node::repositories() const {
+  return *impl_->manager_;
 }
 
-NodeId Node::id() const {
-  return impl_->id();
+Maintenance& Node::maintenance() const {
+  return *impl_->maintenance_;
 }
 
-Status Node::CheckRepositoryName(std::string_view name) {
-  return git::CheckRepositoryName(name);
+Quotas& Node::quotas() const {
+  return *impl_->quotas_;
 }
 
-Status Node::CheckDefaultBranch(const std::string& branch) {
-  if (!branch.starts_with("refs/heads/") || !git::IsValidRefName(branch)) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("default branch '{}' is not a valid name below refs/heads/", branch));
-  }
-  if (git::HasLongRefComponent(branch)) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("default branch '{}' has a component of more than {} bytes", branch,
-                             git::kRefComponentBytesMax));
-  }
-  return Ok();
+ReplicaChecks& Node::replica_checks() const {
+  return *impl_->replica_checks_;
 }
 
-// NOLINTNEXTLINE(performance-unnecessary-value-param): like its siblings.
-void Node::FindRepository(std::string name, FindDone done) {
-  impl_->FindRepository(name, std::move(done));
+ArchiveLink& Node::archive_link() const {
+  return impl_->archive_;
 }
 
-std::unique_ptr<const NoLocalReplica> Node::FindOtherLeader(Repository& repository) {
-  const NodeId leader = NodeOf(repository.transactions().members().leader);
-  const NodeId hop = NextHop(leader);
-  return impl_->others() == nullptr || leader == NodeId{} || leader == id() ||
-                 (hop != NodeId{} && hop != leader)
-             ? nullptr
-             : impl_->others()->services().locator().OnlyAt(repository.name(), leader);
+ArchiveWait& Node::archive_wait() const {
+  return *impl_->archive_wait_;
 }
 
-NodeId Node::NextHop(NodeId node) const {
-  return impl_->others() == nullptr ? NodeId{} : impl_->others()->links()->NextHop(node);
-}
-
-Error Node::ReferElsewhere(Error reason, const std::string& name) {
-  return impl_->others() == nullptr
-             ? std::move(reason)
-             : impl_->others()->services().locator().Elsewhere(std::move(reason), name);
-}
-
-Node::Membership Node::FindMembership() const {
-  const std::vector<NodeDescription> nodes = DescribeNodes();
-  const auto self = std::ranges::find(nodes, id(), &NodeDescription::id);
-  if (self == nodes.end()) {
-    return nodes.empty() ? Membership::kStays : Membership::kRemoved;
-  }
-  return self->leaving ? Membership::kLeaves : Membership::kStays;
-}
-
-bool Node::is_read_replica() const {
-  return impl_->others() != nullptr && impl_->others()->services().is_read_replica();
-}
-
-Status Node::CheckMayLead(const std::string& name) {
-  return impl_->others() == nullptr ? Ok()
-                                    : impl_->others()->services().locator().CheckMayLead(name);
-}
-
-Status Node::CheckDisksServe(bool creates, const std::string& name) {
-  return impl_->others() == nullptr
-             ? Ok()
-             : impl_->others()->services().locator().CheckDisks(creates, name);
-}
-
-Status Node::CheckWithinShare(const std::string& name) {
-  return impl_->others() == nullptr ? Ok() : impl_->others()->services().CheckWithinShare(name);
-}
-
-std::optional<ReferredClient> Node::RedeemTicket(std::string_view ticket) {
-  return impl_->others() == nullptr ? std::nullopt
-                                    : impl_->others()->services().locator().Redeem(ticket);
-}
-
-std::shared_ptr<Repository> Node::FindOpenRepository(const std::string& name) {
-  std::shared_ptr<Repository> open =
-      impl_->catalog().IsUnfinishedFork(name) ? nullptr : impl_->repositories().FindOpen(name);
-  if (open != nullptr && impl_->others() != nullptr &&
-      impl_->others()->services().lagging().Lags(open->partition())) {
-    return nullptr;
-  }
-  if (open != nullptr) {
-    impl_->scrubber().PassVerdictTo(*open);
-  }
-  return open;
-}
-
-void Node::CreateRepository(CreateRepositoryOptions options, FindDone done) {
-  const auto check = [&]() -> Status {
-    QUORATE_TRY(CheckRepositoryName(options.name));
-    QUORATE_TRY(CheckDefaultBranch(options.default_branch));
-    QUORATE_TRY(CheckDisksServe(/*creates=*/true));
-    return CheckWritable();
-  };
-  Status checked = check();
-  if (!checked) {
-    impl_->repositories().Refuse(std::move(done), std::move(checked).error());
-    return;
-  }
-  impl_->repositories().Create(std::move(options), std::move(done));
-}
-
-void Node::ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done) {
-  impl_->repositories().ReleaseUnchanged(std::move(repository), std::move(done));
-}
-
-void Node::DeleteRepository(std::string name, Callback<Status> done,
-                            WithoutMajority without_majority, std::optional<PartitionId> meant) {
-  impl_->DeleteRepository(std::move(name), without_majority, meant, std::move(done));
-}
-
-void Node::Announce(std::string http_address) {
-  if (impl_->others() != nullptr) {
-    impl_->others()->Announce(std::move(http_address));
-  }
-}
-
-void Node::AnnounceCertificate(std::string fingerprint) {
-  if (impl_->others() != nullptr) {
-    impl_->others()->AnnounceCertificate(std::move(fingerprint));
-  }
-}
-
-access::AccessTable& Node::access() {
-  return impl_->access();
-}
-
-std::string Node::cluster_id() const {
-  return impl_->cluster_id();
-}
-
-std::uint32_t Node::version_in_use() const {
-  return impl_->version().in_use();
-}
-
-ClusterAdmin Node::admin() {
+ClusterAdmin Node::admin() const {
   return ClusterAdmin(*this);
 }
 
-txn::TransactionManager& Node::meta() {
-  return impl_->meta();
-}
-
-KeyWatches& Node::key_watches() {
-  return impl_->key_watches();
-}
-
-std::map<PartitionId, Lsn> Node::ListOpen() const {
-  std::map<PartitionId, Lsn> open;
-  for (const std::shared_ptr<Partition>& partition : impl_->repositories().OpenPartitions()) {
-    open.emplace(partition->id(), partition->transactions().status().applied);
-  }
-  return open;
-}
-
-access::AccessChanges Node::ChangeAccess(std::string by) {
-  access::AccessChanges changes = impl_->ChangeAccess(std::move(by));
-  changes.StartHooksBy([this] {
-    if (version_in_use() >= kVersionOfEventStarts) {
-      return access::HookStart::kEpoch;
-    }
-    return DescribeNodes().size() > 1 ? access::HookStart::kEarlierTime : access::HookStart::kTime;
-  });
-  return changes;
-}
-
-std::vector<NodeId> Node::ShareAccess() {
-  std::vector<NodeId> missed = impl_->others() == nullptr
-                                   ? std::vector<NodeId>()
-                                   : impl_->others()->services().notices().ShareCatalog();
-  // A change counts as committed even if this node cannot apply it.
-  if (!env::Await<Result<txn::Snapshot>>(
-          [this](auto done) { meta().ReadKnown(std::move(done)); })) {
-    missed.push_back(id());
-  }
-  return missed;
-}
-
-Status Node::CheckWritable() const {
-  return impl_->recovery().held() ? Status(BeingRecovered()) : impl_->guard().Check();
-}
-
-// Full voters store the entry if their group needs them.
-Status Node::CheckMayDelete(std::size_t references) const {
-  constexpr std::uint64_t kBytesPerDeletion = 1024;  // In the log, the state and the history.
-  return impl_->recovery().held() ? Status(BeingRecovered())
-                                  : impl_->guard().CheckInNeed(references * kBytesPerDeletion);
-}
-
-Status Node::CheckWritable(Repository& repository) const {
-  QUORATE_TRY(CheckWritable());
-  return impl_->others() == nullptr ? Ok()
-                                    : impl_->others()->services().lagging().CheckMajorityHasSpace(
-                                          repository.transactions());
-}
-
-std::uint64_t Node::SpareBytes() const {
-  return impl_->guard().Spare();
-}
-
 std::string Node::views_directory() const {
-  return impl_->views();
+  return impl_->data_->views();
 }
 
 void Node::GiveUp() {

@@ -22,7 +22,7 @@ class NodeAccessTest : public ::testing::Test {
         changes().CreateUser({.name = "Ann", .administrator = true, .token = "laptop"}).value();
   }
 
-  access::AccessChanges changes() { return world_.node->ChangeAccess("test"); }
+  access::AccessChanges changes() { return world_.node->metadata().ChangeAccess("test"); }
   access::AccessTable& table() { return world_.node->access(); }
   Level LevelOf(const std::string& user, const std::string& repository) {
     return table().LevelOf({.user = user}, repository);
@@ -56,7 +56,7 @@ TEST(FirstUserTest, MustBeAnAdministratorWithAToken) {
   const env::TemporaryFolder folder;
   World world(folder.path() + "/data", LogMode::kRaft);
   ASSERT_TRUE(world.Open());
-  access::AccessChanges changes = world.node->ChangeAccess("test");
+  access::AccessChanges changes = world.node->metadata().ChangeAccess("test");
   EXPECT_FALSE(changes.CreateUser({.name = "ann", .administrator = true}));
   EXPECT_FALSE(changes.CreateUser({.name = "ann", .token = "laptop"}));
   EXPECT_FALSE(world.node->access().has_users());

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/node.h"
 #include "cluster/partition/partition.h"
@@ -151,7 +152,7 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
 
   std::vector<std::string> Fenced() {
     std::vector<std::string> names;
-    const auto all = world_.node->DescribePartitions().value();
+    const auto all = world_.node->admin().DescribePartitions().value();
     for (const PartitionDescription& one : all) {
       if (one.fenced) {
         names.insert(names.end(), one.repositories.begin(), one.repositories.end());
@@ -275,7 +276,7 @@ TEST_P(NodeFaultsTest, WhoeverWaitsForAnOpeningThatFailsIsToldWhy) {
   std::vector<std::future<World::Found>> asked;
   for (int i = 0; i < 20; ++i) {
     auto [done, found] = World::Promise<World::Found>();
-    world_.node->FindRepository("damaged", std::move(done));
+    world_.node->repositories().Find("damaged", std::move(done));
     asked.push_back(std::move(found));
   }
   EXPECT_TRUE(world_.Find("sound"));
@@ -312,8 +313,8 @@ TEST_P(NodeFaultsTest, ACreationThatFailsHalfWayLeavesNothing) {
 
   EXPECT_EQ(world_.logger.Count("repository not created repository=b"), 1);
   EXPECT_EQ(world_.Find("b").error().code(), Code::kNotFound);
-  EXPECT_EQ(world_.node->ListRepositories()->size(), 1U);
-  EXPECT_EQ(world_.node->DescribePartitions()->size(), 2U);  // Meta, and that of "a".
+  EXPECT_EQ(world_.node->repositories().List()->size(), 1U);
+  EXPECT_EQ(world_.node->admin().DescribePartitions()->size(), 2U);  // Meta, and that of "a".
   EXPECT_FALSE(world_.files.Exists(in_the_way));
   const auto again = world_.Create("b");
   ASSERT_TRUE(again) << again.error().ToString();
@@ -393,7 +394,7 @@ TEST_P(NodeFaultsTest, PushesGoOnWhileRepositoriesAreRemoved) {
   std::vector<std::future<Status>> deletions;
   for (const char* name : {"a", "b", "c"}) {
     auto [done, deleted] = World::Promise<Status>();
-    world_.node->DeleteRepository(name, std::move(done));
+    world_.node->repositories().Delete(name, std::move(done));
     deletions.push_back(std::move(deleted));
   }
   files.AwaitRemoval();
@@ -420,7 +421,7 @@ TEST_P(NodeFaultsTest, AStartOpensNoneOfAThousandRepositories) {
 
   ASSERT_TRUE(world_.Open());
 
-  EXPECT_EQ(world_.node->ListRepositories()->size(), 1U + kRepositories);
+  EXPECT_EQ(world_.node->repositories().List()->size(), 1U + kRepositories);
   EXPECT_EQ(open_partitions(), 0);
   EXPECT_EQ(world_.logger.Count("repository cannot be opened"), 0);
   EXPECT_EQ(World::Read(*world_.Find("real").value(), "k").value(), "v");

@@ -95,6 +95,7 @@ Status Node::Impl::Open() {
   }
   leftovers_->RequestPass();
   static_cast<void>(leftovers_->Run());  // Its task tries again.
+  MakeParts();
   syncer_->Start();
   StartTasks();
   const auto took = env_.clock.Monotonic() - begun;
@@ -104,6 +105,49 @@ Status Node::Impl::Open() {
        {"repositories", catalog_->size()},
        {"milliseconds", static_cast<std::uint64_t>(took / std::chrono::milliseconds(1))}});
   return Ok();
+}
+
+void Node::Impl::MakeParts() {
+  OtherNodes* const others = others_.get();
+  metadata_ = std::make_unique<Metadata>(Metadata{.self = id(),
+                                                  .cluster_id = cluster_id(),
+                                                  .meta = meta_->transactions(),
+                                                  .catalog = *catalog_,
+                                                  .access = access_,
+                                                  .version = version_,
+                                                  .key_watches = *key_watches_,
+                                                  .running_time = *running_time_,
+                                                  .wall_clock = env_.wall,
+                                                  .random = env_.random,
+                                                  .others = others});
+  membership_ = std::make_unique<Membership>(
+      id(), others, options_.stale_reads.count() > 0 ? stale_reads_.get() : nullptr,
+      meta_->transactions());
+  maintenance_ = std::make_unique<Maintenance>(
+      Maintenance::Deps{.metadata = *metadata_,
+                        .membership = *membership_,
+                        .archive = archive_,
+                        .object_tasks = *object_tasks_,
+                        .others = others,
+                        .prune_grace = options_.prune_grace,
+                        .ask_for_lead = [this](PartitionId partition) {
+                          return TransferLeadership(partition, id());
+                        }});
+  manager_ =
+      std::make_unique<RepositoryManager>(RepositoryManager::Deps{.metadata = *metadata_,
+                                                                  .membership = *membership_,
+                                                                  .disks = guard_,
+                                                                  .recovery = *recovery_,
+                                                                  .maintenance = *maintenance_,
+                                                                  .meta = *meta_,
+                                                                  .catalog = *catalog_,
+                                                                  .repositories = *repositories_,
+                                                                  .unfinished = *unfinished_,
+                                                                  .object_tasks = *object_tasks_,
+                                                                  .quotas = *quotas_,
+                                                                  .scrubber = *scrubber_,
+                                                                  .lookups = lookups_,
+                                                                  .others = others});
 }
 
 // The catalog's replica runs while the rest opens, so any step may be the first to find it fenced.

@@ -2,7 +2,6 @@
 
 #include <vector>
 
-#include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
 
 namespace quorate::cluster {
@@ -27,7 +26,7 @@ Status Node::Impl::NoteContacts() {
     others.push_back(peer.node);
   }
   Status noted = stale_reads_->Note(others, access_.confirmed_at());
-  const bool serves = FindStaleAge(meta()).has_value();
+  const bool serves = membership_->FindStaleAge(meta_->transactions()).has_value();
   if (serves && !serves_stale_) {
     env_.logger.Warn("stale reads begin", {});
   } else if (!serves && serves_stale_) {
@@ -35,21 +34,6 @@ Status Node::Impl::NoteContacts() {
   }
   serves_stale_ = serves;
   return noted;
-}
-
-std::optional<std::chrono::seconds> Node::Impl::FindStaleAge(
-    const txn::TransactionManager& group) const {
-  if (stale_reads_ == nullptr || options_.stale_reads.count() == 0) {
-    return std::nullopt;
-  }
-  const txn::TransactionManager& directory = meta_->transactions();
-  return directory.status().fenced ? std::nullopt
-                                   : stale_reads_->AgeOf(NodesOf(group.members().voters),
-                                                         NodesOf(directory.members().voters));
-}
-
-std::optional<std::chrono::seconds> Node::FindStaleAge(const txn::TransactionManager& group) const {
-  return impl_->FindStaleAge(group);
 }
 
 }  // namespace quorate::cluster

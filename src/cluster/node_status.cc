@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/recovery_result.h"
@@ -23,11 +24,6 @@
 namespace quorate::cluster {
 namespace {
 
-std::optional<CatalogRecord> FindByAnyName(const Catalog& catalog, const std::string& name) {
-  const std::optional<PartitionId> partition = catalog.Resolve(name);
-  return partition ? catalog.Find(*partition) : std::nullopt;
-}
-
 // With the meta partition.
 std::vector<PartitionId> ListPartitionIds(
     const Catalog& catalog, PartitionId after = {},
@@ -38,26 +34,6 @@ std::vector<PartitionId> ListPartitionIds(
   std::vector<PartitionId> ids = catalog.ListPartitionsAfter(after, count - 1);
   ids.insert(ids.begin(), kMetaPartition);
   return ids;
-}
-
-// Another node may have acknowledged the creation, also through this one. A group never undoes it.
-bool IsCreatedByGroup(const CatalogRecord& record) {
-  return record.state == CatalogRecord::State::kCreating && !record.is_unfinished_fork() &&
-         record.first_members.size() > 1;
-}
-
-std::optional<RepositoryDescription> DescribeIfListed(const Repositories& repositories,
-                                                      const std::string& name,
-                                                      const CatalogRecord& record) {
-  // An acknowledged creation counts at once, though its record may not say so yet.
-  if (record.state != CatalogRecord::State::kReady && !IsCreatedByGroup(record) &&
-      (record.is_unfinished_fork() || !repositories.IsServing(record.partition))) {
-    return std::nullopt;
-  }
-  return RepositoryDescription{.name = name,
-                               .partition = record.partition,
-                               .format = record.format,
-                               .identity = record.identity};
 }
 
 bool Reaches(NodeId self, OtherNodes* others, NodeId node) {
@@ -134,7 +110,7 @@ std::vector<PartitionDescription> Node::Impl::DescribeEach(
       continue;
     }
     const auto& [name, record] = *named;
-    if (record.state != CatalogRecord::State::kReady && !IsCreatedByGroup(record) &&
+    if (record.state != CatalogRecord::State::kReady && !record.is_created_by_group() &&
         !open.contains(record.partition)) {
       continue;
     }
@@ -287,7 +263,7 @@ Status Node::Impl::FinishDescription(NodeReports& reports, ClusterDescription& c
       return std::ranges::count(one.second.groups, partition.id, &GroupReport::partition) > 0;
     };
     const auto record = partition.voters.empty() ? catalog_->Find(partition.id) : std::nullopt;
-    return record && IsCreatedByGroup(*record) && std::ranges::none_of(reports, has_it);
+    return record && record->is_created_by_group() && std::ranges::none_of(reports, has_it);
   });
   AddReports(reports, cluster);
   // Until another node has its place, a group still counts the vote of a node that was removed.
@@ -334,130 +310,13 @@ Result<PartitionPage> Node::Impl::DescribePartitionsAfter(PartitionId after,
                        .next = ids.size() == count ? std::optional(ids.back()) : std::nullopt};
 }
 
-Result<PartitionPage> Node::DescribePartitionsAfter(PartitionId after, std::size_t count) const {
+Result<PartitionPage> ClusterAdmin::DescribePartitionsAfter(PartitionId after,
+                                                            std::size_t count) const {
   return impl_->DescribePartitionsAfter(after, count);
 }
 
-Result<std::vector<RepositoryDescription>> Node::ListRepositories() const {
-  std::vector<RepositoryDescription> list;
-  for (const auto& [name, record] : impl_->catalog().List()) {
-    if (auto one = DescribeIfListed(impl_->repositories(), name, record)) {
-      list.push_back(*std::move(one));
-    }
-  }
-  return list;
-}
-
-std::vector<RepositoryDescription> Node::ListRepositoriesAfter(PartitionId after,
-                                                               std::size_t count) const {
-  std::vector<RepositoryDescription> list;
-  for (;;) {
-    const std::vector<PartitionId> ids =
-        impl_->catalog().ListPartitionsAfter(after, count - list.size());
-    if (ids.empty()) {
-      return list;
-    }
-    for (const PartitionId id : ids) {
-      const auto named = impl_->catalog().FindNamed(id);
-      if (auto one = named ? DescribeIfListed(impl_->repositories(), named->first, named->second)
-                           : std::nullopt) {
-        list.push_back(*std::move(one));
-      }
-    }
-    after = ids.back();
-  }
-}
-
-bool Node::KnowsRepository(const std::string& name) const {
-  const std::optional<CatalogRecord> record = FindByAnyName(impl_->catalog(), name);
-  return record && record->state != CatalogRecord::State::kDeleting &&
-         !record->is_unfinished_fork();
-}
-
-std::vector<LedRepository> Node::LedRepositories() const {
-  std::vector<LedRepository> led;
-  for (const std::shared_ptr<Partition>& partition : impl_->repositories().OpenPartitions()) {
-    const auto status = partition->transactions().status();
-    const std::optional<std::string> name = impl_->catalog().FindName(partition->id());
-    if (status.leading && name && !impl_->catalog().IsUnfinishedFork(*name)) {
-      led.push_back({.name = *name, .partition = partition->id(), .applied = status.applied});
-    }
-  }
-  return led;
-}
-
-std::vector<PartitionId> Node::ListElecting() const {
-  std::vector<PartitionId> electing;
-  for (const std::shared_ptr<Partition>& partition : impl_->repositories().OpenPartitions()) {
-    const ReplicaId leader = partition->transactions().members().leader;
-    if ((leader == ReplicaId{} || NodeOf(leader) == id()) &&
-        !partition->transactions().status().leading) {
-      electing.push_back(partition->id());
-    }
-  }
-  return electing;
-}
-
-std::optional<std::string> Node::FindName(PartitionId partition) const {
-  return impl_->catalog().FindName(partition);
-}
-
-std::vector<PartitionId> Node::ClosedSince(std::uint64_t& cursor, Closings which) const {
-  return impl_->repositories().ClosedSince(cursor, which);
-}
-
-Result<StoredRepository> Node::ReadStored(const std::string& name) const {
-  const std::optional<PartitionId> partition = impl_->catalog().Resolve(name);
-  return partition ? ReadStored(*partition) : internal::NoSuch(name);
-}
-
-Result<StoredRepository> Node::ReadStored(PartitionId partition) const {
-  return impl_->repositories().ReadStored(partition);
-}
-
-Result<std::vector<PartitionDescription>> Node::DescribePartitions() const {
+Result<std::vector<PartitionDescription>> ClusterAdmin::DescribePartitions() const {
   return impl_->DescribePartitions();
-}
-
-std::vector<NodeDescription> Node::DescribeNodes() const {
-  OtherNodes* const others = impl_->others();
-  return others == nullptr ? std::vector<NodeDescription>() : others->services().ListNodes();
-}
-
-std::size_t Node::replicas() const {
-  return impl_->others() == nullptr ? kDefaultReplicas : impl_->others()->replicas();
-}
-
-std::size_t Node::CountReplicasKept() const {
-  return VotersFor(std::max<std::size_t>(CountNodesThatMayVote(DescribeNodes()), 1), replicas());
-}
-
-Status Node::CheckContact() const {
-  OtherNodes* const others = impl_->others();
-  return others == nullptr ? Ok() : others->services().CheckContact();
-}
-
-Status Node::CheckReady() const {
-  OtherNodes* const others = impl_->others();
-  return others == nullptr ? Ok() : others->services().CheckReady();
-}
-
-Status Node::CheckCaughtUp() const {
-  OtherNodes* const others = impl_->others();
-  return others == nullptr ? Ok() : others->services().CheckCaughtUp();
-}
-
-void Node::SetArchive(ArchiveHooks hooks) {
-  impl_->archive().Set(std::move(hooks));
-}
-
-Status Node::AwaitArchived(const std::string& name) {
-  return impl_->archive_wait().Await(name);
-}
-
-std::optional<std::string> Node::FindOrigin(const std::string& fork) const {
-  const std::optional<CatalogRecord> record = FindByAnyName(impl_->catalog(), fork);
-  return record ? impl_->catalog().FindName(record->identity.forked_from) : std::nullopt;
 }
 
 }  // namespace quorate::cluster

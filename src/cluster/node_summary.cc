@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/proto_calls.h"
@@ -154,11 +155,11 @@ Result<std::string> Node::Impl::AnswerIrregularGroups(Lsn position) const {
   return answer.SerializeAsString();
 }
 
-Result<ClusterDescription> Node::SummarizeCluster(std::size_t listed) const {
+Result<ClusterDescription> ClusterAdmin::SummarizeCluster(std::size_t listed) const {
   return impl_->SummarizeCluster(listed);
 }
 
-ClusterDescription Node::SummarizeLocally() const {
+ClusterDescription ClusterAdmin::SummarizeLocally() const {
   return impl_->SummarizeLocally();
 }
 

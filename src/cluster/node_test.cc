@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/cluster_admin.h"
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
 #include "txn/blocking.h"
@@ -34,7 +35,7 @@ class NodeTest : public testing::TestWithParam<LogMode> {
  protected:
   std::vector<std::string> Names() {
     std::vector<std::string> names;
-    const auto list = world_.node->ListRepositories();
+    const auto list = world_.node->repositories().List();
     for (const RepositoryDescription& one : list.value()) {
       names.push_back(one.name);
     }
@@ -164,7 +165,7 @@ TEST_P(NodeTest, ConcurrentAskersShareOneOpening) {
   std::vector<std::future<World::Found>> results;
   for (int i = 0; i < 20; ++i) {
     auto [done, result] = World::Promise<World::Found>();
-    world_.node->FindRepository("a", std::move(done));
+    world_.node->repositories().Find("a", std::move(done));
     results.push_back(std::move(result));
   }
   const auto first = results.front().get().value();
@@ -281,7 +282,7 @@ TEST_P(NodeTest, DescribesOpenAndClosedPartitions) {
   ASSERT_TRUE(world_.Open());
   const auto open = world_.Create("b").value();
 
-  const auto all = world_.node->DescribePartitions().value();
+  const auto all = world_.node->admin().DescribePartitions().value();
 
   ASSERT_EQ(all.size(), 3U);
   EXPECT_EQ(all[0].id, kMetaPartition);
@@ -299,7 +300,7 @@ TEST_P(NodeTest, AFullDiskRefusesCreation) {
   world_.options.free_bytes_min = UINT64_MAX;
   ASSERT_TRUE(world_.Open());
 
-  EXPECT_EQ(CodeOf(world_.node->CheckWritable()), Code::kResourceExhausted);
+  EXPECT_EQ(CodeOf(world_.node->repositories().CheckWritable()), Code::kResourceExhausted);
   EXPECT_EQ(CodeOf(world_.Create("a")), Code::kResourceExhausted);
 }
 
@@ -333,7 +334,7 @@ TEST_P(NodeTest, StopLosesNoCallback) {
   for (int i = 0; i < 10; ++i) {
     creations.push_back(world_.CreateLater(fmt::format("r{}", i)));
     auto [done, result] = World::Promise<Status>();
-    world_.node->DeleteRepository(fmt::format("r{}", i), std::move(done));
+    world_.node->repositories().Delete(fmt::format("r{}", i), std::move(done));
     deletions.push_back(std::move(result));
   }
 
@@ -397,13 +398,13 @@ World::Found CreateProvisional(World& world, const std::string& name) {
   CreateRepositoryOptions options;
   options.name = name;
   options.removed_if_unchanged = true;
-  world.node->CreateRepository(std::move(options), std::move(done));
+  world.node->repositories().Create(std::move(options), std::move(done));
   return result.get();
 }
 
 std::future<Status> ReleaseLater(World& world, std::shared_ptr<Repository> repository) {
   auto [done, result] = World::Promise<Status>();
-  world.node->ReleaseUnchanged(std::move(repository), std::move(done));
+  world.node->repositories().ReleaseUnchanged(std::move(repository), std::move(done));
   return std::move(result);
 }
 
@@ -490,7 +491,7 @@ TEST(NodeSizeTest, ManyRepositoriesReopen) {
   ASSERT_TRUE(world.Open());
   const auto opened = world.clock.Monotonic();
 
-  EXPECT_EQ(world.node->ListRepositories().value().size(), static_cast<std::size_t>(count));
+  EXPECT_EQ(world.node->repositories().List().value().size(), static_cast<std::size_t>(count));
   EXPECT_TRUE(world.Find("many/r7"));
   const auto found = world.clock.Monotonic();
   const auto ms = [](std::chrono::nanoseconds took) { return took / std::chrono::microseconds(1); };

@@ -201,7 +201,7 @@ class ArchiveExport {
     const auto write = [&](const std::string& path, Image& image, Report& report) -> Status {
       using Found = Result<std::shared_ptr<cluster::Repository>>;
       const auto repository = QUORATE_TRY(env::Await<Found>(
-          [&](auto done) { node.FindRepository(archived.name, std::move(done)); }));
+          [&](auto done) { node.repositories().Find(archived.name, std::move(done)); }));
       const objects::LfsStore::Hold hold = repository->objects().lfs().HoldAll();
       const txn::Snapshot state = QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
       if (const std::vector<std::string> errors = image.Read(state, {}); !errors.empty()) {
@@ -234,7 +234,7 @@ class ArchiveExport {
     if (is_large && !origins_.contains(archived.partition)) {
       // After a failure the repository goes with its node.
       static_cast<void>(env::Await<Status>(
-          [&](auto done) { node.DeleteRepository(archived.name, std::move(done)); }));
+          [&](auto done) { node.repositories().Delete(archived.name, std::move(done)); }));
     }
     return Ok();
   }

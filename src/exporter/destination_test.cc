@@ -143,7 +143,8 @@ TEST_F(DestinationTest, AnLfsFileThatOnlyOneHistoryHasStaysInEitherOrder) {
 TEST_F(DestinationTest, ARemovedLfsFileMakesNoSecondHistory) {
   const auto file = git::ObjectId::FromRaw(git::ObjectFormat::kSha256, Upload("file").view());
   const std::string older = CopyData();
-  ASSERT_TRUE(world_.node->Purge(*repository_, {file.value()}, {}, [](std::string_view) {}));
+  ASSERT_TRUE(
+      world_.node->maintenance().Purge(*repository_, {file.value()}, {}, [](std::string_view) {}));
   const std::string newer = CopyData();
   for (const std::string& data : {older, newer, older}) {
     FromNode(data);

@@ -144,7 +144,7 @@ TEST_F(NodeExportTest, APurgeInTheTailRemovesTheOldValue) {
   Push(*repository_, "secret");
   const std::string data = CopyData();
   const git::ObjectId clean = Push(*repository_, "clean");
-  ASSERT_TRUE(world_.node->Prune(*repository_, {.named = {BlobOf("secret")}}));
+  ASSERT_TRUE(world_.node->maintenance().Prune(*repository_, {.named = {BlobOf("secret")}}));
   AddTails(data);
   EXPECT_EQ(FromNode(data), (Outcomes{{"a", Outcome::kExported}}));
   ExpectRefs("a.git", {{kMain, clean}});
@@ -339,7 +339,7 @@ TEST_F(NodeExportTest, ADamagedForkGetsNoObjectOfItsOrigin) {
   }
   EXPECT_THAT(reports_["fork"].warnings, Mentions("may belong to the origin"));
 
-  ASSERT_TRUE(world_.node->Prune(*world_.Find("fork").value(), {}));
+  ASSERT_TRUE(world_.node->maintenance().Prune(*world_.Find("fork").value(), {}));
   for (const char* part : {"/objects/info/dropped", "/objects/info", "/../../db", ""}) {
     export_without(part);
   }
@@ -354,7 +354,7 @@ TEST_F(NodeExportTest, TheSearchBehindDamageFindsNoPurgedObject) {
   ASSERT_TRUE(archive::RecordPurge(world_.node->meta(), repository_->partition(),
                                    {BlobOf("secret")}, world_.wall.Now(), {}));
   AddTails(lagging, 1, 2);
-  ASSERT_TRUE(world_.node->Prune(*repository_, {.named = {BlobOf("secret")}}));
+  ASSERT_TRUE(world_.node->maintenance().Prune(*repository_, {.named = {BlobOf("secret")}}));
   for (const std::string& data : {lagging, CopyData()}) {
     Spoil(data, chain.commits[3]);
     std::filesystem::remove_all(to_);

@@ -1,4 +1,4 @@
-// ConnectionGate sends GitLab's connections away while cluster::Node::CheckContact() fails. GitLab keeps its connections,
+// ConnectionGate sends GitLab's connections away while cluster::Membership::CheckContact() fails. GitLab keeps its connections,
 // so a health check alone would not move them.
 //
 // The gate stays open while a push waits in quarantine here, because no other node can answer GitLab's calls about it.

@@ -182,8 +182,8 @@ bool Dispatcher::MayWait(std::chrono::nanoseconds waited) const {
   if (backend_.has_given_up || has_no_other_node_) {
     return false;
   }
-  return writes() ||
-         (deps_.node.CheckContact() && (!names_quarantine() || waited < kQuarantineWaitMax));
+  return writes() || (deps_.node.membership().CheckContact() &&
+                      (!names_quarantine() || waited < kQuarantineWaitMax));
 }
 
 Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
@@ -220,8 +220,8 @@ Awaitable<Result<CallStatus>> Dispatcher::Attempt() {
                   .message = **first,
                   .name = name_};
   // A read replica may have missed a purge or a deletion.
-  request.read.may_skip_barrier =
-      rpc_.needs == Rpc::Needs::kReadById && (in_quarantine || !deps_.node.is_read_replica());
+  request.read.may_skip_barrier = rpc_.needs == Rpc::Needs::kReadById &&
+                                  (in_quarantine || !deps_.node.membership().is_read_replica());
   if (in_quarantine && writes()) {
     co_return Invalid("a write cannot name a quarantine");
   }
@@ -252,7 +252,8 @@ Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
       co_return node.error();
     }
   }
-  if (const Status within = MayCreateElsewhere() ? deps_.node.CheckWithinShare(name_) : Ok();
+  if (const Status within =
+          MayCreateElsewhere() ? deps_.node.membership().CheckWithinShare(name_) : Ok();
       !within) {
     const std::string any_node;
     const Result<NodeId> node = co_await FindOtherNode(any_node, within.error());
@@ -283,7 +284,7 @@ Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
 bool Dispatcher::MayCreateElsewhere() const {
   return (rpc_.name.starts_with("RepositoryService/CreateRepository") ||
           rpc_.name == "RepositoryService/ReplicateRepository") &&
-         !is_repeat_ && !exchange_.is_relayed() && !deps_.node.KnowsRepository(name_);
+         !is_repeat_ && !exchange_.is_relayed() && !deps_.node.catalog().Knows(name_);
 }
 
 Status Dispatcher::ParseTarget(std::string_view message) {
@@ -316,7 +317,7 @@ Awaitable<Result<CallStatus>> Dispatcher::ServeInQuarantine(Request& request) {
   const std::optional<NodeId> node = Quarantines::NodeOf(target_.git_object_directory());
   if (node && *node != deps_.node.id() && backend_.referrals.IsMember(*node)) {
     // A relayed call continues only to the node with the quarantine, which never passes it on.
-    const NodeId hop = deps_.node.NextHop(*node);
+    const NodeId hop = deps_.node.membership().NextHop(*node);
     if (hop == NodeId{} || (exchange_.is_relayed() && hop != *node)) {
       co_return Error(
           Code::kUnavailable,
@@ -457,7 +458,7 @@ Awaitable<Result<CallStatus>> Dispatcher::RelayTo(NodeId node) {
         heard = deps_.clock.Monotonic();
         return true;
       }
-      return deps_.node.FindMembership() == cluster::Node::Membership::kRemoved &&
+      return deps_.node.membership().FindState() == cluster::Membership::State::kRemoved &&
              deps_.clock.Monotonic() - heard < service::kRelayAfterRemovalMax;
     };
     outcome =

@@ -48,7 +48,8 @@ class GitLabMember {
     world.node =
         cluster::Node::Open(world.options, world.EnvWith(disk_, *world.launcher, world.logger))
             .value();
-    world.node->Announce("127.0.0.1:1");  // Referrals need an address. Nothing connects to it.
+    world.node->membership().Announce(
+        "127.0.0.1:1");  // Referrals need an address. Nothing connects to it.
     service::ServiceOptions options;
     options.views_directory = world.node->views_directory();
     layer_ = service::ServiceLayer::Open(options, {.node = *world.node,
@@ -62,16 +63,17 @@ class GitLabMember {
                                                    .logger = world.logger,
                                                    .metrics = world.metrics})
                  .value();
-    server_ = GitLabServer::Start({.host = "127.0.0.1",
-                                   .advertised_host = "127.0.0.1",
-                                   .tokens = {std::string(kTestToken)},
-                                   .storages = {"default"},
-                                   .rails = {.url = rails_.url(), .secret = "secret"}},
-                                  {.layer = *layer_,
-                                   .random = world.random,
-                                   .outbox_pool = outbox_pool_,
-                                   .ready = [&world] { return world.node->CheckContact(); }})
-                  .value();
+    server_ =
+        GitLabServer::Start({.host = "127.0.0.1",
+                             .advertised_host = "127.0.0.1",
+                             .tokens = {std::string(kTestToken)},
+                             .storages = {"default"},
+                             .rails = {.url = rails_.url(), .secret = "secret"}},
+                            {.layer = *layer_,
+                             .random = world.random,
+                             .outbox_pool = outbox_pool_,
+                             .ready = [&world] { return world.node->membership().CheckContact(); }})
+            .value();
     port_ = server_->port();
   }
   ~GitLabMember() {
@@ -157,7 +159,7 @@ class FailoverTest : public cluster::ClusterTest {
   }
   void Fill(std::size_t index) {
     nodes_[index]->mounts.SetSpace("", env::FreeSpace{.bytes = 0, .files = 1 << 30});
-    EXPECT_TRUE(Eventually([&] { return !node(index).CheckWritable(); }));
+    EXPECT_TRUE(Eventually([&] { return !node(index).repositories().CheckWritable(); }));
   }
 
   static gitaly::Repository Project(const std::string& path = "project.git") {
@@ -241,14 +243,16 @@ class FailoverTest : public cluster::ClusterTest {
 TEST_F(FailoverTest, ANodeServesWithoutItsLinkToTheLeaders) {
   const gitaly::Repository quarantine = Hold(0);
   network_.Cut(AddressOf(0), AddressOf(2));
-  EXPECT_TRUE(Eventually([&] { return node(2).NextHop(node(0).id()) == node(1).id(); }));
+  EXPECT_TRUE(
+      Eventually([&] { return node(2).membership().NextHop(node(0).id()) == node(1).id(); }));
   EXPECT_EQ(Commit(1, "before"), "OK");
   EXPECT_EQ(Find(2, "before"), "found");
   EXPECT_EQ(Commit(2, "after"), "OK");
   EXPECT_EQ(Find(0, "after"), "found");
   EXPECT_EQ(Create(2, "other.git"), "OK");
   EXPECT_EQ(Find(2, "main", quarantine), "found");
-  EXPECT_FALSE(node(2).DescribeNodes().front().alive) << "the status still shows the cut";
+  EXPECT_FALSE(node(2).membership().DescribeNodes().front().alive)
+      << "the status still shows the cut";
 }
 
 TEST_F(FailoverTest, ANodeThatIsCutOffSendsConnectionsAwayUntilItIsBack) {
@@ -322,14 +326,14 @@ TEST_F(FailoverTest, ARelayedCallIsNotRelayedAgain) {
 TEST_F(FailoverTest, ANodeWhoseDiskHangsRelays) {
   Hold(2);  // Keeps its connections open. Its internal API now answers no other write.
   members_[2]->SetHanging(true);
-  ASSERT_TRUE(Eventually([&] { return !node(2).CheckDisksServe(/*creates=*/false); }));
+  ASSERT_TRUE(Eventually([&] { return !node(2).membership().CheckDisksServe(/*creates=*/false); }));
   ASSERT_TRUE(AwaitSentAway());
   EXPECT_EQ(Commit(2, "relayed"), "OK");
   EXPECT_EQ(Find(2, "relayed"), "found");
 
   members_[0]->SetHanging(true);
   members_[1]->SetHanging(true);
-  EXPECT_TRUE(Eventually([&] { return node(2).CheckContact().has_value(); }))
+  EXPECT_TRUE(Eventually([&] { return node(2).membership().CheckContact().has_value(); }))
       << "no node is better";
 }
 

@@ -315,7 +315,7 @@ Result<changefeed::FollowProgress> Outbox::Follow(const std::string& name,
   constexpr std::int64_t kRetrySeconds = 3;
   const service::RepositoryHandle repository =
       QUORATE_TRY(env::Await<Result<service::RepositoryHandle>>(
-          [&](cluster::FindDone done) { deps_.node.FindRepository(name, std::move(done)); }));
+          [&](cluster::FindDone done) { deps_.node.repositories().Find(name, std::move(done)); }));
   std::optional<txn::Snapshot> snapshot = QUORATE_TRY(repository->transactions().LocalSnapshot());
   changefeed::FollowProgress progress{.seen = snapshot->lsn()};
   const std::vector<Untold> all = QUORATE_TRY(ListUntold(*std::exchange(snapshot, std::nullopt)));

@@ -192,11 +192,12 @@ void Referrals::Forget(const std::string& name, NodeId node) {
 }
 
 bool Referrals::IsAlive(NodeId node) const {
-  return deps_.node.NextHop(node) == node;
+  return deps_.node.membership().NextHop(node) == node;
 }
 
 bool Referrals::IsMember(NodeId node) const {
-  return std::ranges::count(deps_.node.DescribeNodes(), node, &cluster::NodeDescription::id) > 0;
+  return std::ranges::count(deps_.node.membership().DescribeNodes(), node,
+                            &cluster::NodeDescription::id) > 0;
 }
 
 Awaitable<RelayOutcome> Relay(const grpc::ServerCall& served, Exchange& exchange,

@@ -131,7 +131,7 @@ void GitLabServer::Impl::Stop(std::chrono::milliseconds drain) {
   backend_.stopping = true;
   gate_.Stop();
   // Without another node, GitLab needs its connections to call back: a balancer would give it no new one.
-  if (backend_.writes > 0 && std::ranges::count(node_deps_.node.DescribeNodes(), true,
+  if (backend_.writes > 0 && std::ranges::count(node_deps_.node.membership().DescribeNodes(), true,
                                                 &cluster::NodeDescription::alive) > 1) {
     listener_->DrainConnections();
   }

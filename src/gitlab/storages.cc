@@ -25,7 +25,7 @@ std::string NewFilesystemId(env::Random& random) {
 
 Status CheckPrefixIsUnused(const cluster::Node& node, const std::string& storage) {
   const std::string prefix = PrefixOf(storage);
-  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.ListRepositories())) {
+  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.repositories().List())) {
     if (repository.name.starts_with(prefix)) {
       return Error(Code::kConflict,
                    fmt::format("the storage {} needs all names below {}, but the repository {} "
@@ -58,7 +58,7 @@ Status EnsureStorage(cluster::Node& node, env::Random& random, const std::string
     return Error(Code::kUnavailable, created.error().message());
   }
   QUORATE_TRY(created);
-  node.ShareAccess();  // No node may show the first repository to everybody.
+  node.metadata().ShareAccess();  // No node may show the first repository to everybody.
   return Ok();
 }
 

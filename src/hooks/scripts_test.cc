@@ -20,8 +20,9 @@ class ScriptsTest : public RepositoryTest {
   // For a push that creates the branches a and b.
   Scripts::Push Prepare(const std::string& event, const std::string& text,
                         std::chrono::milliseconds time_max = std::chrono::minutes(1)) {
-    EXPECT_TRUE(world_.node->ChangeAccess("test").SetScript(event, "*", "#!/bin/sh\n" + text));
-    world_.node->ShareAccess();
+    EXPECT_TRUE(
+        world_.node->metadata().ChangeAccess("test").SetScript(event, "*", "#!/bin/sh\n" + text));
+    world_.node->metadata().ShareAccess();
     scripts_.emplace(
         ScriptOptions{
             .directory = directory_, .path_variable = "/usr/bin:/bin", .time_max = time_max},

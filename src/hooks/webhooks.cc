@@ -94,7 +94,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   const std::map<std::string, Target> targets = TargetsOf(deps_.node.access());
   const auto target = targets.find(name);
   const std::shared_ptr<cluster::Repository> repository =
-      deps_.node.FindOpenRepository(repository_name);
+      deps_.node.repositories().FindOpen(repository_name);
   if (repository == nullptr || target == targets.end() ||
       access::AwaitsAdoption(target->second.webhook) ||
       !Reaches(deps_.node.access(), target->second, repository->name())) {

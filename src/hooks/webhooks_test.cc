@@ -20,8 +20,9 @@ class WebhooksTest : public RepositoryTest {
  protected:
   void SetUp() override {
     RepositoryTest::SetUp();
-    ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
-    world_.node->ShareAccess();
+    ASSERT_TRUE(
+        world_.node->metadata().ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
+    world_.node->metadata().ShareAccess();
   }
 
   // Like a restart, it forgets what is not stored.
@@ -61,8 +62,8 @@ class WebhooksTest : public RepositoryTest {
       const MutexLock lock(mutex_);
       failure_ = status;
     }
-    ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
-    ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook(
+    ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
+    ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").AddWebhook(
         "ci", {.url = server_.url(), .skips_refused = skips_refused}));
     Accept(2);
     Push({"refs/tags/a", "refs/tags/unwanted", "refs/tags/z"}, "text");
@@ -114,13 +115,15 @@ class WebhooksWithoutEpochsTest : public WebhooksTest {
 };
 
 TEST_F(WebhooksTest, AWebhookGetsExactlyTheLaterPushesWhateverTheClockShows) {
-  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
   Push({"refs/tags/early"}, "text");
-  ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
+  ASSERT_TRUE(
+      world_.node->metadata().ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
   world_.clock.ahead = -std::chrono::days(1);
   Push({"refs/tags/a"}, "other text");
-  ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("later", {.url = server_.url()}));
-  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("later"));
+  ASSERT_TRUE(
+      world_.node->metadata().ChangeAccess("test").AddWebhook("later", {.url = server_.url()}));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("later"));
   Push({"refs/tags/b"}, "third text");
   Accept(2);
   StartWebhooks();
@@ -128,7 +131,7 @@ TEST_F(WebhooksTest, AWebhookGetsExactlyTheLaterPushesWhateverTheClockShows) {
 }
 
 TEST_F(WebhooksTest, AWebhookWithoutAnEpochLosesNoLaterPushToAClock) {
-  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
   ASSERT_TRUE(access::AccessChanges(world_.node->meta(), world_.random, world_.wall, "test")
                   .AddWebhook("ci", {.url = server_.url()}));
   world_.clock.ahead = -std::chrono::days(1);
@@ -146,7 +149,7 @@ TEST_F(WebhooksWithoutEpochsTest, NoEntryHasAnEpoch) {
 }
 
 TEST_F(WebhooksWithoutEpochsTest, AWebhookOfAClusterAllowsForALeaderThatIsBehind) {
-  access::AccessChanges changes = world_.node->ChangeAccess("test");
+  access::AccessChanges changes = world_.node->metadata().ChangeAccess("test");
   changes.StartHooksBy([] { return access::HookStart::kEarlierTime; });
   ASSERT_TRUE(changes.RemoveWebhook("ci"));
   world_.clock.ahead = std::chrono::seconds(30);
@@ -176,7 +179,7 @@ TEST_F(WebhooksTest, ACommandDuringADeliveryRepeatsNoAcceptedEvent) {
 TEST_F(WebhooksWithoutEpochsTest, ALaterRepositoryIsFollowedFromItsStartWhateverTheClocksShow) {
   cluster::SetClock elsewhere;
   elsewhere.ahead = std::chrono::hours(1);
-  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
   ASSERT_TRUE(
       access::AccessChanges(world_.node->meta(), world_.random, env::WallClock(elsewhere), "test")
           .AddWebhook("ci", {.url = server_.url()}));
@@ -193,8 +196,9 @@ TEST_F(WebhooksTest, APauseFromTheFutureIsNotWaitedFor) {
 
 TEST_F(WebhooksWithoutEpochsTest, AWebhookFromTheFutureGetsThePresentPushes) {
   world_.clock.ahead = std::chrono::days(365);
-  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
-  ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(
+      world_.node->metadata().ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
   world_.clock.ahead = std::chrono::days(0);
   Push({"refs/tags/a"}, "text");
   StartWebhooks();
@@ -203,8 +207,9 @@ TEST_F(WebhooksWithoutEpochsTest, AWebhookFromTheFutureGetsThePresentPushes) {
 
 TEST_F(WebhooksWithoutEpochsTest, AClockThatIsBehindRepeatsNoEarlierPush) {
   Push({"refs/tags/a"}, "text");
-  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
-  ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(
+      world_.node->metadata().ChangeAccess("test").AddWebhook("ci", {.url = server_.url()}));
   const Lsn pushed = State().delivered;
   ASSERT_NE(pushed, Lsn{});
   world_.clock.ahead = -std::chrono::days(1);
@@ -259,9 +264,9 @@ TEST_F(WebhooksTest, AQueueThatWaitsAtARefusalNamesTheWayOut) {
 }
 
 TEST_F(WebhooksTest, AnEventGoesThroughTheProxy) {
-  ASSERT_TRUE(world_.node->ChangeAccess("test").RemoveWebhook("ci"));
-  ASSERT_TRUE(
-      world_.node->ChangeAccess("test").AddWebhook("ci", {.url = "http://chat.invalid/hook"}));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").AddWebhook(
+      "ci", {.url = "http://chat.invalid/hook"}));
   proxy_.url = server_.url();
   Accept(1);
   Push({"refs/tags/a"}, "text");
@@ -270,9 +275,9 @@ TEST_F(WebhooksTest, AnEventGoesThroughTheProxy) {
 }
 
 TEST_F(WebhooksTest, TheProxyIsOnlyForHostsThatAnAdministratorHasChosen) {
-  ASSERT_TRUE(world_.node->ChangeAccess("test").CreateUser(
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").CreateUser(
       {.name = "ann", .administrator = true, .token = "t"}));
-  ASSERT_TRUE(world_.node->ChangeAccess("test").CreateUser({.name = "bob"}));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").CreateUser({.name = "bob"}));
   const auto uses_proxy = [this](const std::string& host, const std::string& owner) {
     return !ProxyFor({.url = "https://" + host + "/", .owner = owner},
                      {.url = "http://proxy", .except = {"inside"}}, {"ci", "127.0.0.1"},

@@ -85,19 +85,20 @@ bool Creates(const Route& route, const Request& request) {
 }
 
 Status CheckRunsHere(const Route& route, const Request& request) {
-  QUORATE_TRY(Creates(route, request) ? request.node().CheckWithinShare(request.name) : Ok());
+  QUORATE_TRY(Creates(route, request) ? request.node().membership().CheckWithinShare(request.name)
+                                      : Ok());
   if (request.repository == nullptr && IsOfGit(route)) {
-    return request.node().CheckDisksServe(/*creates=*/true);
+    return request.node().membership().CheckDisksServe(/*creates=*/true);
   }
   if (NeedsFullNode(route)) {
-    return request.node().CheckMayLead(request.node().KnowsRepository(request.name) ? request.name
-                                                                                    : "");
+    return request.node().membership().CheckMayLead(
+        request.node().catalog().Knows(request.name) ? request.name : "");
   }
   if (route.runs == Runs::kAnywhere) {
-    return request.node().CheckDisksServe(route.action == service::Action::kCreate);
+    return request.node().membership().CheckDisksServe(route.action == service::Action::kCreate);
   }
   return route.path.ends_with("/fork")
-             ? request.node().CheckDisksServe(/*creates=*/true, request.name)
+             ? request.node().membership().CheckDisksServe(/*creates=*/true, request.name)
              : Ok();
 }
 
@@ -266,7 +267,7 @@ Awaitable<bool> Dispatcher::IsForgeLink(std::string_view path, DownloadPath down
 }
 
 bool Dispatcher::MayReadRepository(const std::string& name) const {
-  return request_.node().KnowsRepository(name) && request_.Allows(service::Action::kRead, name);
+  return request_.node().catalog().Knows(name) && request_.Allows(service::Action::kRead, name);
 }
 
 // The URL of a repository such as "a/raw/b/c" leads a browser to its page, unless the caller can
@@ -274,7 +275,7 @@ bool Dispatcher::MayReadRepository(const std::string& name) const {
 Awaitable<bool> Dispatcher::RedirectIfRepository(std::string_view path, const std::string& source) {
   const std::string name = PercentDecodeLeniently(path.substr(1));
   if (PageAddressOf(exchange_.head(), path) != PageAddress::kBareName ||
-      !request_.node().KnowsRepository(name) || !exchange_.head().Find(kForwardedHeader).empty()) {
+      !request_.node().catalog().Knows(name) || !exchange_.head().Find(kForwardedHeader).empty()) {
     co_return false;
   }
   const Status identified = co_await IdentifyCaller(service::Action::kRead);

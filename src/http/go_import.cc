@@ -29,7 +29,7 @@ std::string_view FindRoot(cluster::Node& node, const service::RequestContext& co
   for (std::size_t end = path.size(); end != std::string_view::npos && end > 0;
        end = path.rfind('/', end - 1)) {
     const std::string name(path.substr(0, end));
-    if (node.KnowsRepository(name) &&
+    if (node.catalog().Knows(name) &&
         service::Authorize(node.access(), context, service::Action::kRead, name)) {
       return path.substr(0, end);
     }

@@ -13,6 +13,7 @@
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/percent.h"
+#include "git/repository_name.h"
 #include "http/transport/uri.h"
 
 namespace quorate::http {
@@ -145,7 +146,7 @@ Status Decode(const std::vector<Parameter>& parameters, RouteMatch& match) {
     (parameter.name == kRepository ? match.repository : match.arguments.emplace_back()) =
         *std::move(text);
   }
-  return match.repository.empty() ? Ok() : cluster::Node::CheckRepositoryName(match.repository);
+  return match.repository.empty() ? Ok() : git::CheckRepositoryName(match.repository);
 }
 
 std::vector<std::string> SplitAt(std::string_view text, char separator) {

@@ -17,7 +17,7 @@ namespace quorate::http {
 
 enum class Runs : std::uint8_t {
   kHere,
-  kAnywhere,         // Here, unless cluster::Node::CheckDisksServe() refers to another node.
+  kAnywhere,         // Here, unless cluster::Membership::CheckDisksServe() refers to another node.
   kWithoutMajority,  // Here, and also while commands that wait for a lost majority take all their threads.
   kAtReplica,         // A node without a replica of the repository passes the request on.
   kAtCurrentReplica,  // The same, and the handler gets a view with all that was committed before.

@@ -71,11 +71,10 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kWrite, lfs_files, {"PUT objects/{oid}"});
   add(Need::kRead, one,
       {"GET ", "GET /log", "GET /changes", "GET /config", "GET /consumers",
-       "GET /transactions/{id}", "GET /refs", "GET /tree", "GET /file",
-       "GET /commits", "GET /diff", "GET /blame", "GET /archive"});
+       "GET /transactions/{id}", "GET /refs", "GET /tree", "GET /file", "GET /commits", "GET /diff",
+       "GET /blame", "GET /archive"});
   add(Need::kRead, one, {"GET /text", "GET /markdown", "GET /search"});
-  add(Need::kRead, one,
-      {"GET /lfs/files", "GET /lfs/locks", "GET /lfs/without-pointers"});
+  add(Need::kRead, one, {"GET /lfs/files", "GET /lfs/locks", "GET /lfs/without-pointers"});
   add(Need::kWrite, one, {"DELETE /lfs/locks"});
   add(Need::kRead, "/{repository}/info/lfs/", {"GET locks"});
   add(Need::kWrite, "/{repository}/info/lfs/",
@@ -166,7 +165,8 @@ class RouteTableTest : public JobTest {
   std::string KeyOf(const std::string& user) {
     const std::string blob =
         Base64(std::string("\0\0\0\13ssh-ed25519\0\0\0\40", 19) + std::string(32, 'k'));
-    EXPECT_TRUE(world_.node->ChangeAccess("test").AddKey(user, "laptop", "ssh-ed25519 " + blob));
+    EXPECT_TRUE(
+        world_.node->metadata().ChangeAccess("test").AddKey(user, "laptop", "ssh-ed25519 " + blob));
     return "Quorate-Ssh-Key: " + Sha256(blob).ToHex() + "\r\n";
   }
 
@@ -197,7 +197,7 @@ class RouteTableTest : public JobTest {
       ASSERT_TRUE(world_.Create("team/tool"));
     }
     if (world_.node->access().Webhooks().empty()) {
-      ASSERT_TRUE(world_.node->ChangeAccess("test").AddWebhook(
+      ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").AddWebhook(
           "ci", {.url = "https://ci.example/", .scope = "team/"}));
     }
   }

@@ -68,18 +68,18 @@ Awaitable<void> HttpServer::Impl::Answer(Exchange& exchange) {
 
 Status HttpServer::Impl::Open() {
   if (!options_.certificate.empty()) {
-    certificate_ = QUORATE_TRY(
-        net::CertificateWatch::Start({.ca = "",
-                                      .cert = options_.certificate,
-                                      .key = options_.key,
-                                      .events = options_.certificate_events},
-                                     {.files = node_deps_.files,
-                                      .pool = node_deps_.git,
-                                      .timers = node_deps_.timers,
-                                      .logger = node_deps_.logger},
-                                     [&node = node_deps_.node](std::string fingerprint) {
-                                       node.AnnounceCertificate(std::move(fingerprint));
-                                     }));
+    certificate_ = QUORATE_TRY(net::CertificateWatch::Start(
+        {.ca = "",
+         .cert = options_.certificate,
+         .key = options_.key,
+         .events = options_.certificate_events},
+        {.files = node_deps_.files,
+         .pool = node_deps_.git,
+         .timers = node_deps_.timers,
+         .logger = node_deps_.logger},
+        [&node = node_deps_.node](std::string fingerprint) {
+          node.membership().AnnounceCertificate(std::move(fingerprint));
+        }));
   }
   ShareUsage(frontend_.services);
   service::ShareUserTraces(frontend_.services);

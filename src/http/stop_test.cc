@@ -49,7 +49,7 @@ TEST_P(StopTest, AReaderBehindAFullDiskIsAnswered) {
   RawClient client(server_->port());
   AskForRefs(client);
   ServeUntil([this] {  // Handles: the table of repositories, this call, and the read.
-    return world_.node->FindOpenRepository("a").use_count() > 2;
+    return world_.node->repositories().FindOpen("a").use_count() > 2;
   });
 
   server_->Stop(std::chrono::milliseconds(1));

@@ -21,7 +21,7 @@ Answers Ask(cluster::Node& node, const std::vector<NodeId>& nodes, const Questio
 
 Answers AskAll(cluster::Node& node, const Question& question) {
   std::vector<NodeId> nodes = {node.id()};
-  for (const cluster::NodeDescription& other : node.DescribeNodes()) {
+  for (const cluster::NodeDescription& other : node.membership().DescribeNodes()) {
     if (other.alive && !other.read_replica && other.id != node.id()) {
       nodes.push_back(other.id);
     }

@@ -172,7 +172,7 @@ Status LfsCopier::Download(const git::LfsPointer& file, const LfsActions& action
   if (const Status fits = service::CheckLfsSize(services_, file.size); !fits) {
     return NoteUncopied(file.id, fits.error().message());
   }
-  QUORATE_TRY(run_.node().CheckWritable(repository_));
+  QUORATE_TRY(run_.node().repositories().CheckWritable(repository_));
   QUORATE_TRY(service::QuotaGuard().Check(repository_.transactions(), file.size));
   service::UploadSpace::Reservation space(services_.lfs_space);
   QUORATE_TRY(space.Ensure(file.size));

@@ -38,8 +38,8 @@ Status DisownLostMirrors(cluster::Node& node, PartitionId repository) {
   const auto is_lost = [&node](const access::Mirror& mirror) {
     return HasLostOwner(node.access(), mirror);
   };
-  const auto known = node.access().MirrorsOf(node.FindName(repository).value_or(""));
-  if (std::ranges::none_of(*known, is_lost) || !node.CheckContact()) {
+  const auto known = node.access().MirrorsOf(node.catalog().FindName(repository).value_or(""));
+  if (std::ranges::none_of(*known, is_lost) || !node.membership().CheckContact()) {
     return Ok();
   }
   const auto disown = [&](std::vector<access::Mirror>& mirrors) -> Status {
@@ -51,7 +51,7 @@ Status DisownLostMirrors(cluster::Node& node, PartitionId repository) {
     }
     return Ok();
   };
-  access::AccessChanges changes = node.ChangeAccess("quorate");
+  access::AccessChanges changes = node.metadata().ChangeAccess("quorate");
   return EditMirrors(node, changes, repository, disown);
 }
 

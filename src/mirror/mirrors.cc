@@ -48,7 +48,7 @@ Answer Mirrors::AnswerTo(const Question& question) {
   for (const std::uint64_t mirror : question.mirrors) {
     answer.statuses.emplace(mirror, board_.Find(mirror));
   }
-  if (!question.repositories.empty() && deps_.node.CheckContact()) {
+  if (!question.repositories.empty() && deps_.node.membership().CheckContact()) {
     answer.replicas = FindReplicas(question.repositories);
   }
   return answer;
@@ -57,12 +57,12 @@ Answer Mirrors::AnswerTo(const Question& question) {
 std::map<std::string, Replica> Mirrors::FindReplicas(
     const std::set<std::string>& repositories) const {
   std::set<PartitionId> led;
-  for (const cluster::LedRepository& repository : deps_.node.LedRepositories()) {
+  for (const cluster::LedRepository& repository : deps_.node.repositories().ListLed()) {
     led.insert(repository.partition);
   }
   std::map<std::string, Replica> replicas;
   for (const std::string& name : repositories) {
-    const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(name);
+    const Result<cluster::StoredRepository> stored = deps_.node.repositories().ReadStored(name);
     if (stored && stored->snapshot.lsn() != Lsn{}) {
       replicas[name] = {.partition = stored->partition,
                         .leads = led.contains(stored->partition),
@@ -97,7 +97,7 @@ Status Mirrors::DisownLost() {
 // Listing all repositories is too slow for every round, so only a new or changed name causes it.
 void Mirrors::UpdatePartitions() {
   const auto is_outdated = [this](const auto& named) {
-    return deps_.node.FindName(named.second) != named.first;
+    return deps_.node.catalog().FindName(named.second) != named.first;
   };
   std::erase_if(partitions_, is_outdated);
   std::set<std::string> unknown;
@@ -109,7 +109,7 @@ void Mirrors::UpdatePartitions() {
   if (unknown.empty()) {
     return;
   }
-  if (const auto all = deps_.node.ListRepositories()) {
+  if (const auto all = deps_.node.repositories().List()) {
     for (const cluster::RepositoryDescription& one : *all) {
       if (unknown.contains(one.name)) {
         partitions_.emplace(one.name, one.partition);

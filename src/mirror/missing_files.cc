@@ -45,7 +45,7 @@ std::string WarnOfMissing(const access::Mirror& mirror, const MissingFiles& miss
 
 std::string StoredWarningOf(cluster::Node& node, const std::string& repository,
                             const access::Mirror& mirror) {
-  const Result<cluster::StoredRepository> stored = node.ReadStored(repository);
+  const Result<cluster::StoredRepository> stored = node.repositories().ReadStored(repository);
   if (!stored) {
     return "";
   }

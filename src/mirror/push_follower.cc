@@ -46,7 +46,7 @@ Result<bool> PushFollower::StartOutdated(const cluster::StoredRepository& reposi
 
 Result<changefeed::FollowProgress> PushFollower::Follow(const std::string& repository,
                                                         const std::string& /*name*/) {
-  const cluster::StoredRepository stored = QUORATE_TRY(node_.ReadStored(repository));
+  const cluster::StoredRepository stored = QUORATE_TRY(node_.repositories().ReadStored(repository));
   const bool are_current = QUORATE_TRY(StartOutdated(stored));
   return changefeed::FollowProgress{.seen = are_current ? stored.snapshot.lsn() : Lsn{}};
 }

@@ -20,7 +20,7 @@ Status EditMirrors(const cluster::Node& node, access::AccessChanges& changes,
                    PartitionId repository,
                    const std::function<Status(std::vector<access::Mirror>&)>& edit) {
   return changes.Run([&](txn::Transaction& transaction) -> Status {
-    const std::string name = node.FindName(repository).value_or("");
+    const std::string name = node.catalog().FindName(repository).value_or("");
     QUORATE_TRY(cluster::DeclareNameRead(transaction, repository, name));
     const std::string key = access::KeyOfMirrors(name).Encode();
     const std::optional<std::string> stored = QUORATE_TRY(transaction.FindKey(key));
@@ -45,7 +45,7 @@ Status EditMirror(const cluster::Node& node, access::AccessChanges& changes, Par
 }
 
 Result<access::Mirror> FindMirror(cluster::Node& node, PartitionId repository, std::uint64_t id) {
-  const auto mirrors = node.access().MirrorsOf(node.FindName(repository).value_or(""));
+  const auto mirrors = node.access().MirrorsOf(node.catalog().FindName(repository).value_or(""));
   const auto found = std::ranges::find(*mirrors, id, &access::Mirror::id);
   if (found == mirrors->end()) {
     return MirrorIsGone();

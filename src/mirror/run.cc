@@ -154,7 +154,8 @@ Result<bool> Run::MayCreateTarget() {
 }
 
 Result<service::RepositoryView> Run::ReadStored() {
-  cluster::StoredRepository stored = QUORATE_TRY(node().ReadStored(order_.repository));
+  cluster::StoredRepository stored =
+      QUORATE_TRY(node().repositories().ReadStored(order_.repository));
   std::optional<txn::RepositoryInfo> info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
   if (!info || stored.has_unapplied) {
     return Error(Code::kUnavailable, "the replica is not current");
@@ -201,7 +202,8 @@ std::string Run::BasisOf(const Listing& theirs, const service::RepositoryView& v
   hasher.Update(fmt::format("{} {}\n", mirror_.added_by, fmt::join(mirror_.refs, " ")));
   hasher.Update(fmt::format("{} {}\n", view.info.ref_version.value, theirs.head));
   cluster::Node& here = worker_.services().deps.node;
-  for (const auto& rules : here.access().RulesOf(here.FindName(order_.repository).value_or(""))) {
+  for (const auto& rules :
+       here.access().RulesOf(here.catalog().FindName(order_.repository).value_or(""))) {
     for (const git::ConfigEntry& variable : rules->variables()) {
       hasher.Update(fmt::format("{} {}\n", variable.name, fmt::join(variable.values, " ")));
     }
@@ -214,7 +216,9 @@ std::string Run::BasisOf(const Listing& theirs, const service::RepositoryView& v
 
 Result<service::RepositoryHandle> Run::OpenRepository() {
   const std::string name = repository_name();
-  const auto find = [&](cluster::FindDone done) { node().FindRepository(name, std::move(done)); };
+  const auto find = [&](cluster::FindDone done) {
+    node().repositories().Find(name, std::move(done));
+  };
   service::RepositoryHandle repository =
       QUORATE_TRY(env::Await<Result<service::RepositoryHandle>>(
                       {.cancelled = env::OnStop(worker_.cancelled())}, find)

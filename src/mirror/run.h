@@ -59,7 +59,9 @@ class Run {
   bool is_manual() const { return order_.ticket != 0; }
   bool is_forced() const { return order_.force; }
 
-  std::string repository_name() { return node().FindName(order_.repository).value_or(""); }
+  std::string repository_name() {
+    return node().catalog().FindName(order_.repository).value_or("");
+  }
 
   // The first step. It follows a redirect that only adds ".git", and later steps use that URL.
   Result<Listing> ListRemote();

@@ -82,8 +82,8 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
   const Result<Outcome> result = CatchExceptions([&]() -> Result<Outcome> {
     ThreadFiber fiber;
     net::Client client([] {});
-    client.set_origin(
-        {.caller = "(mirrors)", .repository = node_.FindName(order.repository).value_or("")});
+    client.set_origin({.caller = "(mirrors)",
+                       .repository = node_.catalog().FindName(order.repository).value_or("")});
     service::Worker worker(services_, fiber, client, cancelled);
     Outcome outcome = QUORATE_TRY(RunToEnd(worker, hosts_, mirror, order, before));
     QUORATE_TRY(StoreStop(order, mirror, outcome));
@@ -95,7 +95,7 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
   RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began, clock.Now().count());
   after.node = node_.id();
   if (!result && after.outcome.warning.empty()) {
-    const std::string repository = node_.FindName(order.repository).value_or("");
+    const std::string repository = node_.catalog().FindName(order.repository).value_or("");
     after.outcome.warning = StoredWarningOf(node_, repository, mirror);
   }
   after.ticket = order.ticket != 0 ? order.ticket : after.ticket;
@@ -107,17 +107,17 @@ Status Runner::StoreStop(const Order& order, const access::Mirror& mirror, const
   if (outcome.stop == mirror.stopped || !IsInForce(node_, order.repository, mirror)) {
     return Ok();
   }
-  access::AccessChanges changes = node_.ChangeAccess("mirror/" + mirror.name);
+  access::AccessChanges changes = node_.metadata().ChangeAccess("mirror/" + mirror.name);
   QUORATE_TRY(EditMirror(node_, changes, order.repository, mirror.id,
                          [&outcome](access::Mirror& stored) { stored.stopped = outcome.stop; }));
-  node_.ShareAccess();
+  node_.metadata().ShareAccess();
   return Ok();
 }
 
 void Runner::Report(const Order& order, const access::Mirror& mirror, const RunStatus& before,
                     const RunStatus& after) {
   env::Logger& logger = services_.deps.logger;
-  const std::string repository = node_.FindName(order.repository).value_or("");
+  const std::string repository = node_.catalog().FindName(order.repository).value_or("");
   if (after.outcome.warning != before.outcome.warning && !after.outcome.warning.empty()) {
     logger.Warn(
         "mirror lacks LFS files",
@@ -136,8 +136,8 @@ void Runner::Report(const Order& order, const access::Mirror& mirror, const RunS
   // So the age of a lasting failure survives a restart of all nodes. The next failure tries again.
   const bool is_wrong = env::WallClock::IsFarAhead(std::chrono::seconds(mirror.success_unix),
                                                    node_.wall_clock().Now());
-  if ((after.success_unix > mirror.success_unix || is_wrong) && node_.CheckContact()) {
-    access::AccessChanges changes = node_.ChangeAccess("mirror/" + mirror.name);
+  if ((after.success_unix > mirror.success_unix || is_wrong) && node_.membership().CheckContact()) {
+    access::AccessChanges changes = node_.metadata().ChangeAccess("mirror/" + mirror.name);
     static_cast<void>(
         EditMirror(node_, changes, order.repository, mirror.id,
                    [&after](access::Mirror& stored) { stored.success_unix = after.success_unix; }));

@@ -27,7 +27,7 @@ std::vector<Schedule::Due> Schedule::FindDue(
     const access::AccessTable::MirrorsByRepository& all) const {
   constexpr std::int64_t kPauseMax = 3600;
   std::set<NodeId> alive = {node_.id()};
-  for (const cluster::NodeDescription& node : node_.DescribeNodes()) {
+  for (const cluster::NodeDescription& node : node_.membership().DescribeNodes()) {
     if (node.alive) {
       alive.insert(node.id);
     }

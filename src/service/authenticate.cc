@@ -106,7 +106,7 @@ Awaitable<Result<access::Caller>> Authenticate(const Services& services,
   }
   cluster::Node& node = services.deps.node;
   const auto reads_stale = [&] {
-    return credential.may_be_stale && node.FindStaleAge(node.meta());
+    return credential.may_be_stale && node.membership().FindStaleAge(node.meta());
   };
   if (!table.CheckCurrent() && !reads_stale() &&
       (table.has_users() || !credential.is_for_recovery)) {

@@ -29,11 +29,11 @@ std::chrono::seconds TimeForNewFork(const objects::StoreFigures& store) {
 // False also if this node has no replica of the origin.
 bool MayFetchAnyIdOfOrigin(cluster::Node& node, const RequestContext& context,
                            const cluster::Repository& fork) {
-  const std::optional<std::string> name = node.FindOrigin(fork.name());
+  const std::optional<std::string> name = node.catalog().FindOrigin(fork.name());
   if (!name || !Authorize(node.access(), context, Action::kRead, *name)) {
     return false;
   }
-  const Result<cluster::StoredRepository> origin = node.ReadStored(*name);
+  const Result<cluster::StoredRepository> origin = node.repositories().ReadStored(*name);
   if (!origin || origin->snapshot.lsn() == Lsn{}) {
     return false;
   }

@@ -16,7 +16,7 @@ class ForkGuardTest : public ServiceTest {
  protected:
   void ForkWithLevelOnOrigin(access::Level level) {
     ASSERT_EQ(Verdict(Push(ann_, "refs/embargo/fix", secret_)), "ok");
-    access::AccessChanges changes = world_.node->ChangeAccess("test");
+    access::AccessChanges changes = world_.node->metadata().ChangeAccess("test");
     ASSERT_TRUE(changes.Grant("bob", "team/tool", level));
     ASSERT_TRUE(changes.Grant("bob", "fork", access::Level::kAdmin));
     ASSERT_TRUE(Fork(services(), ann_, *repository_, "fork"));
@@ -52,7 +52,7 @@ TEST_F(ForkGuardTest, AForkWithoutReferencesHasNoObjects) {
 
 TEST_F(ForkGuardTest, AForkThatAwaitsItsFirstReferenceRefusesEveryWant) {
   ASSERT_EQ(Verdict(Push(ann_, "refs/embargo/fix", secret_)), "ok");
-  ASSERT_TRUE(world_.node->Fork(
+  ASSERT_TRUE(world_.node->repositories().Fork(
       {.from = "team/tool", .to = "fork", .actor = "ann", .stage_refs = [](auto&&...) -> Status {
          return Ok();
        }}));

@@ -27,7 +27,7 @@ struct ServiceLayer::Parts {
   ServiceMetrics metrics{deps.metrics};
   RefCache refs{options.ref_cache_bytes_max, metrics.ref_cache_hits, metrics.ref_cache_misses};
   const std::shared_ptr<Admission> admission = std::make_shared<Admission>(options, deps);
-  UploadSpace lfs_space{[this] { return deps.node.SpareBytes(); }};
+  UploadSpace lfs_space{[this] { return deps.node.repositories().SpareBytes(); }};
   query::Caches query_caches;
   CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
@@ -50,9 +50,9 @@ Status ServiceLayer::Parts::OpenCaches() {
        .clock = deps.clock,
        .logger = deps.logger,
        .bytes = metrics.pack_cache_bytes,
-       .spare_bytes = [&node = deps.node] { return node.SpareBytes(); }},
+       .spare_bytes = [&node = deps.node] { return node.repositories().SpareBytes(); }},
       deps.timers, metrics.pack_cache_hits, metrics.pack_cache_misses));
-  deps.node.OnErased([weak = std::weak_ptr<PackCache>(packs)] {
+  deps.node.maintenance().OnErased([weak = std::weak_ptr<PackCache>(packs)] {
     if (const std::shared_ptr<PackCache> cache = weak.lock()) {
       cache->ForgetAll();
     }

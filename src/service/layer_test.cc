@@ -122,7 +122,7 @@ TEST_F(LayerTest, ARefusalPromisesNothingIfALostNodeMayHaveCommitted) {
 
 TEST_F(LayerTest, TheScriptsForItsNameJudgeAFork) {
   ASSERT_EQ(Verdict(Push(ann_, "refs/heads/main", first_)), "ok");
-  access::AccessChanges changes = world_.node->ChangeAccess("test");
+  access::AccessChanges changes = world_.node->metadata().ChangeAccess("test");
   const std::string script =
       "#!/bin/sh\nread old new ref\necho \"no $(git rev-list $new --not --all)\"\nexit 1\n";
   ASSERT_TRUE(changes.SetScript("pre-receive", "strict/", script));

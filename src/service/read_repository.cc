@@ -10,15 +10,16 @@ namespace quorate::service {
 
 Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std::string name) {
   // Both the catalog and the opening of a replica would wait for a disk that hangs.
-  if (Status disks = services.deps.node.CheckDisksServe(/*creates=*/false, name); !disks) {
+  if (Status disks = services.deps.node.membership().CheckDisksServe(/*creates=*/false, name);
+      !disks) {
     co_return std::move(disks).error();
   }
-  if (RepositoryHandle open = services.deps.node.FindOpenRepository(name)) {
+  if (RepositoryHandle open = services.deps.node.repositories().FindOpen(name)) {
     co_return open;
   }
   auto start = [&services,
                 name = std::move(name)](Callback<Result<RepositoryHandle>> done) mutable {
-    services.deps.node.FindRepository(std::move(name), std::move(done));
+    services.deps.node.repositories().Find(std::move(name), std::move(done));
   };
   co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
 }

@@ -14,7 +14,7 @@
 
 namespace quorate::service {
 
-// Returns the repository, and opens it if necessary. Fails like Node::FindRepository().
+// Returns the repository, and opens it if necessary. Fails like RepositoryManager::Find().
 Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std::string name);
 
 // A snapshot, and the record of the repository in it.

@@ -20,7 +20,7 @@ Awaitable<Result<RepositoryHandle>> FindAndHold(cluster::Node& node, ReplicaRequ
     co_return found;
   }
   Result<RepositoryHandle> held = cluster::HoldReplica(std::move(found));
-  if (node.FindOpenRepository((*held)->name()) != nullptr) {
+  if (node.repositories().FindOpen((*held)->name()) != nullptr) {
     co_return held;
   }
   // The replica may have begun to leave just before the hold, and told its leader that it has none.
@@ -34,12 +34,12 @@ Error ReferFailedRead(cluster::Node& node, txn::TransactionManager& partition,
                       const std::string& name, Error failure) {
   const std::vector<NodeId> voters = cluster::NodesOf(partition.members().voters);
   const auto is_reached = [&node](NodeId voter) {
-    return voter == node.id() || node.NextHop(voter) != NodeId{};
+    return voter == node.id() || node.membership().NextHop(voter) != NodeId{};
   };
   // Under overload or without a majority, each further node would only make the client wait for one more timeout.
   const bool may_help = failure.code() == Code::kUnavailable && !IsOverload(failure) &&
                         2 * std::ranges::count_if(voters, is_reached) > std::ssize(voters);
-  return may_help ? node.ReferElsewhere(std::move(failure), name) : failure;
+  return may_help ? node.membership().ReferElsewhere(std::move(failure), name) : failure;
 }
 
 bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
@@ -48,7 +48,7 @@ bool HasLostReplica(cluster::Node& node, const std::string& name, const std::sto
   const bool was_not_served = WasNotServed(code) || code == Code::kCorruption;
   return cluster::NoLocalReplicaOf(failure) != nullptr ||
          (was_not_served && closing.stop_possible() &&
-          (closing.stop_requested() || node.FindOpenRepository(name) == nullptr));
+          (closing.stop_requested() || node.repositories().FindOpen(name) == nullptr));
 }
 
 Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& context,
@@ -71,7 +71,7 @@ Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& cont
             ((reads && closing.stop_requested()) || HasLostReplica(node, name, closing, error))) {
           continue;
         }
-        if (const RepositoryHandle open = reads ? node.FindOpenRepository(name) : nullptr) {
+        if (const RepositoryHandle open = reads ? node.repositories().FindOpen(name) : nullptr) {
           answered = ReferFailedRead(node, open->transactions(), name, error);
         }
         if (cluster::NoLocalReplicaOf(answered.error()) == nullptr) {
@@ -86,7 +86,8 @@ Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& cont
       }
       // Meanwhile the replica may have come here, or the repository was deleted and a push creates it again.
       const Code code = answered.error().code();
-      bool has_changed = code == Code::kUnavailable && node.FindOpenRepository(name) != nullptr;
+      bool has_changed =
+          code == Code::kUnavailable && node.repositories().FindOpen(name) != nullptr;
       if (code == Code::kNotFound) {
         const Result<txn::Snapshot> catalog = co_await TakeSnapshot(node.meta());
         has_changed = catalog.has_value();
@@ -102,12 +103,12 @@ Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& cont
 
 Status CheckServesHere(cluster::Node& node, const RequestNeeds& needs) {
   Status serves = needs.node_stops ? Status(Error(Code::kUnavailable, "the node is stopping"))
-                                   : node.CheckContact();
+                                   : node.membership().CheckContact();
   if (!serves) {
-    return node.ReferElsewhere(std::move(serves).error(), needs.replica_of);
+    return node.membership().ReferElsewhere(std::move(serves).error(), needs.replica_of);
   }
-  QUORATE_TRY(needs.may_prune ? node.CheckMayLead(needs.replica_of) : Ok());
-  return node.CheckDisksServe(needs.may_create, needs.replica_of);
+  QUORATE_TRY(needs.may_prune ? node.membership().CheckMayLead(needs.replica_of) : Ok());
+  return node.membership().CheckDisksServe(needs.may_create, needs.replica_of);
 }
 
 }  // namespace quorate::service

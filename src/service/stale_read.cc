@@ -22,11 +22,12 @@ std::optional<std::chrono::seconds> AllowStaleRead(const Services& services,
     return std::nullopt;
   }
   cluster::Node& node = services.deps.node;
-  auto age = repository == nullptr ? std::nullopt : node.FindStaleAge(repository->transactions());
+  auto age = repository == nullptr ? std::nullopt
+                                   : node.membership().FindStaleAge(repository->transactions());
   if (age) {
     repository = std::make_shared<StaleRepository>(std::move(repository));
   } else {
-    age = node.FindStaleAge(node.meta());  // The name may lead elsewhere by now.
+    age = node.membership().FindStaleAge(node.meta());  // The name may lead elsewhere by now.
   }
   if (age) {
     services.deps.metrics

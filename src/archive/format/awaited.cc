@@ -19,7 +19,7 @@ constexpr std::size_t kAwaitedAtOnce = 5000;
 
 Result<FirstChanges> ReadFirstChanges(const cluster::Node& node, PartitionId partition,
                                       std::int64_t now_unix_micros) {
-  const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(partition));
+  const cluster::StoredRepository stored = QUORATE_TRY(node.repositories().ReadStored(partition));
   const std::optional<Lsn> first = QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}));
   const auto stamp = first ? QUORATE_TRY(FindStamp(stored, *first)) : std::nullopt;
   const auto info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
@@ -32,14 +32,14 @@ Result<FirstChanges> ReadFirstChanges(const cluster::Node& node, PartitionId par
   const bool is_change = QUORATE_TRY(FindStamp(stored, last)).has_value();
   return FirstChanges{
       .may_exist = true,
-      .overdue = Awaited{.cluster = HexEncode(node.cluster_id()),
+      .overdue = Awaited{.cluster = HexEncode(node.metadata().cluster_id),
                          .lsn = is_change ? last : stamp->lsn,
                          .first_unix_micros = std::min(stamp->time_unix_micros, now_unix_micros)}};
 }
 
 Result<KeyValues> FindObsoleteAwaited(const cluster::Node& node, const txn::Snapshot& meta,
                                       std::string_view archive) {
-  const std::string cluster = HexEncode(node.cluster_id());
+  const std::string cluster = HexEncode(node.metadata().cluster_id);
   KeyValues obsolete;
   QUORATE_TRY(meta.ForEachKey(kAwaitedKeys, [&](std::string_view key, std::string_view value) {
     const PartitionId partition{
@@ -48,7 +48,7 @@ Result<KeyValues> FindObsoleteAwaited(const cluster::Node& node, const txn::Snap
     const auto position = FindPosition(meta, partition, archive);
     const bool has_arrived =
         position && position->value_or(ArchivedPosition()).lsn() >= awaited.lsn;
-    if (has_arrived || awaited.cluster != cluster || !node.FindName(partition)) {
+    if (has_arrived || awaited.cluster != cluster || !node.catalog().FindName(partition)) {
       obsolete.emplace(key, std::nullopt);
     }
     return obsolete.size() < kAwaitedAtOnce;
@@ -96,7 +96,7 @@ Result<std::vector<PartitionId>> RecordAwaited(cluster::Node& node, std::string_
   KeyValues values = node.meta().status().leading
                          ? QUORATE_TRY(FindObsoleteAwaited(node, meta, archive))
                          : KeyValues();
-  const std::string cluster = HexEncode(node.cluster_id());
+  const std::string cluster = HexEncode(node.metadata().cluster_id);
   std::vector<PartitionId> recorded;
   for (std::size_t i = 0; i < lagging.size() && values.size() < kAwaitedAtOnce; ++i) {
     const std::string key = AwaitedKeyOf(lagging[i]);

@@ -23,7 +23,7 @@ class ReusedNameTest : public ArchiveFixture {
     cluster::CreateRepositoryOptions options;
     options.name = "tool";
     options.reuses_name = true;
-    world_.node->CreateRepository(std::move(options), std::move(done));
+    world_.node->repositories().Create(std::move(options), std::move(done));
     ASSERT_TRUE(created.get());
     ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
     later_main_ = Push(*world_.Find("tool").value(), "later");

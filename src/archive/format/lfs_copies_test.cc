@@ -232,7 +232,8 @@ TEST_F(LfsArchiveTest, AJointSegmentCopiesNoFileAndKeepsThoseThatWerePruned) {
       [this](const std::function<Status(const RepositoryWriter&, ArchivedState&)>& step) {
         ArchivedState archived_state =
             ArchivedState::Read(files_, repository_->partition(), std::nullopt).value();
-        const cluster::StoredRepository stored = world_.node->ReadStored("a").value();
+        const cluster::StoredRepository stored =
+            world_.node->repositories().ReadStored("a").value();
         ASSERT_TRUE(step(RepositoryWriter({.files = files_,
                                            .node = *world_.node,
                                            .repository = *repository_,
@@ -451,7 +452,8 @@ TEST_F(LfsArchiveTest, ExpiryNeverTakesACopyFromAWriter) {
       const auto write = [&](env::FileSystem& files) {
         ArchiveFiles through(std::make_unique<Folder>(target_, files));
         ArchivedState archived_state;
-        const cluster::StoredRepository stored = world_.node->ReadStored("a").value();
+        const cluster::StoredRepository stored =
+            world_.node->repositories().ReadStored("a").value();
         EXPECT_TRUE(RepositoryWriter({.files = through,
                                       .node = *world_.node,
                                       .repository = *repository_,

@@ -44,8 +44,8 @@ std::set<PartitionId> PartitionsIn(const cluster::KeyDifferences& differences) {
 }
 
 bool IsVisible(const cluster::Node& node, PartitionId partition) {
-  const std::optional<std::string> name = node.FindName(partition);
-  return name && node.KnowsRepository(*name);
+  const std::optional<std::string> name = node.catalog().FindName(partition);
+  return name && node.catalog().Knows(*name);
 }
 
 }  // namespace quorate::archive

@@ -34,7 +34,7 @@ PartitionId PartitionOfText(std::string_view text) {
 }
 
 Status CommitPurgeRecords(cluster::Node& node, const ServerRecords& records) {
-  if (records.empty() || node.version_in_use() < cluster::kVersionOfPurgedIds) {
+  if (records.empty() || node.version().in_use() < cluster::kVersionOfPurgedIds) {
     return Ok();
   }
   return txn::StatusOf(txn::RunTransaction(node.meta(), {}, [&](txn::Transaction& transaction) {
@@ -143,7 +143,7 @@ Status RecordCopy(cluster::Node& node, PartitionId copy, PartitionId source) {
 Status RecordRestoredFamilies(cluster::Node& node,
                               const std::vector<ArchivedRepository>& restored) {
   std::map<std::string, PartitionId> without_origin;
-  for (const cluster::RepositoryDescription& one : QUORATE_TRY(node.ListRepositories())) {
+  for (const cluster::RepositoryDescription& one : QUORATE_TRY(node.repositories().List())) {
     if (one.identity.forked_from == PartitionId{}) {
       without_origin.emplace(one.name, one.partition);
     }
@@ -178,7 +178,7 @@ Result<std::set<PartitionId>> ListForksAndCopies(cluster::Node& node, PartitionI
     if (next == PartitionId{} || found.contains(next)) {
       continue;
     }
-    std::vector<PartitionId> family = node.ListFamily(next);
+    std::vector<PartitionId> family = node.catalog().ListFamily(next);
     family.push_back(next);
     for (const PartitionId member : family) {
       found.insert(member);

@@ -17,7 +17,7 @@ class RemovalsTest : public OneRepositoryFixture {
       return transaction.StageRef(Move(*repository_, kMain, lost));
     });
   }
-  void Prune() { ASSERT_GT(world_.node->Prune(*repository_, {})->objects, 0U); }
+  void Prune() { ASSERT_GT(world_.node->maintenance().Prune(*repository_, {})->objects, 0U); }
   Result<std::set<git::ObjectId>> Find() {
     const txn::Snapshot snapshot = txn::AwaitSnapshot(repository_->transactions()).value();
     const txn::Consumer reader = {.repository = repository_->id(), .name = "", .acknowledged = {}};
@@ -47,7 +47,8 @@ TEST_F(RemovalsTest, AnEarlierRemovalDoesNotExplainAFormerValue) {
 TEST_F(RemovalsTest, ARemovalCountsAfterItsBytesAreGone) {
   const git::ObjectId secret = Push(*repository_, "password");
   Push(*repository_, "clean");
-  ASSERT_TRUE(world_.node->Purge(*repository_, {secret}, {}, [](std::string_view) {}));
+  ASSERT_TRUE(
+      world_.node->maintenance().Purge(*repository_, {secret}, {}, [](std::string_view) {}));
   ASSERT_FALSE(repository_->objects().IsDropped(secret));
 
   EXPECT_THAT(Find().value(), ::testing::ElementsAre(secret));

@@ -80,7 +80,10 @@ TEST_F(TimelinesTest, TheFormerOneKeepsAMomentThatWasPrunedSince) {
   const Until by_time{.unix_micros = Now()};
   const Until by_entry{.lsn = ListTimelines(files_, partition_)->at(1).back().range.last};
   const git::ObjectId last = PushAndArchive("last");
-  ASSERT_GT(world_.node->Prune(*world_.Find("a").value(), {.without_archive = true})->objects, 0U);
+  ASSERT_GT(world_.node->maintenance()
+                .Prune(*world_.Find("a").value(), {.without_archive = true})
+                ->objects,
+            0U);
   DamageLastSegmentOf(1);
   ArchiveAll();
 

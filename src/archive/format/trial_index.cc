@@ -48,7 +48,7 @@ void TrialIndex::Records::Remove(PartitionId partition) {
 void TrialIndex::Set(Records& records, PartitionId partition, std::string_view text) const {
   records.Remove(partition);
   if (!IsVisible(node_, partition)) {
-    if (!text.empty() && !node_.FindName(partition)) {
+    if (!text.empty() && !node_.catalog().FindName(partition)) {
       records.deleted.insert(partition);
     }
   } else if (const std::optional<Rehearsal> record = Rehearsal::Decode(text, records.archive)) {
@@ -77,7 +77,7 @@ Status TrialIndex::ReadAll(const txn::Snapshot& meta, Records& records) const {
 Result<txn::Snapshot> TrialIndex::CatchUp() {
   // An error ends the watch, so the next call reads all records.
   std::shared_ptr<cluster::KeyWatch> watch =
-      watch_ ? std::exchange(watch_, nullptr) : node_.key_watches().Watch(IsIndexedKey);
+      watch_ ? std::exchange(watch_, nullptr) : node_.metadata().key_watches.Watch(IsIndexedKey);
   txn::Snapshot meta = QUORATE_TRY(node_.meta().LocalSnapshot());
   const std::string archive = QUORATE_TRY(FindArchiveId(meta));
   if (const auto news = watch->AdvanceTo(meta.lsn()); news && archive == records_.archive) {
@@ -113,7 +113,7 @@ Result<TrialSummary> TrialIndex::Summarize(std::chrono::microseconds now_unix) {
     }
   }
   for (const auto& [partition, reason] : records_.reasons) {
-    if (const std::optional<std::string> name = node_.FindName(partition)) {
+    if (const std::optional<std::string> name = node_.catalog().FindName(partition)) {
       const bool has_failed = records_.times.at(partition).state == Rehearsal::State::kFailed;
       (has_failed ? summary.failing : summary.without_space).emplace_back(*name, reason);
     }

@@ -57,7 +57,7 @@ PurgeListChanges ChooseRecords(const PurgedIds& wanted, const PurgedIds& inherit
 Status RestorePurgeList(const ArchivedRepository& archived, cluster::Node& node,
                         cluster::Repository& repository, cluster::Repository* origin) {
   PurgedIds unwanted = QUORATE_TRY(ReadPurgeListOf(&repository));
-  if (node.version_in_use() < cluster::kVersionOfPurgedIds ||
+  if (node.version().in_use() < cluster::kVersionOfPurgedIds ||
       (archived.refused.empty() && archived.purged.empty() && unwanted.empty())) {
     return Ok();
   }

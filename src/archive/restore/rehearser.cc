@@ -34,7 +34,7 @@ constexpr std::size_t kRehearsalRecordsAtOnce = 5000;
 constexpr std::size_t kUpcomingMax = 20'000;
 
 bool HasReplicaOf(const cluster::Node& node, PartitionId partition) {
-  const Result<cluster::StoredRepository> stored = node.ReadStored(partition);
+  const Result<cluster::StoredRepository> stored = node.repositories().ReadStored(partition);
   if (!stored) {
     return false;
   }
@@ -285,7 +285,8 @@ Status Rehearser::Rehearse(PartitionId partition, const std::string& archive) {
                  fmt::format("the restore ends at entry {}, but entry {} was archived",
                              report.last.value, archived.value));
   }
-  const cluster::StoredRepository live = QUORATE_TRY(deps_.node.ReadStored(partition));
+  const cluster::StoredRepository live =
+      QUORATE_TRY(deps_.node.repositories().ReadStored(partition));
   if (live.snapshot.lsn() < report.last) {
     return Error(Code::kUnavailable, "the replica of this node is behind the archive");
   }
@@ -296,7 +297,8 @@ Status Rehearser::Rehearse(PartitionId partition, const std::string& archive) {
 // The entry that the restore must reach. Fails while the archiver has yet to write this replica's history.
 Result<Lsn> Rehearser::FindArchivedEntry(PartitionId partition,
                                          const std::optional<ArchivedPosition>& position) const {
-  const cluster::StoredRepository live = QUORATE_TRY(deps_.node.ReadStored(partition));
+  const cluster::StoredRepository live =
+      QUORATE_TRY(deps_.node.repositories().ReadStored(partition));
   if (position) {
     const auto own = QUORATE_TRY(FindStamp(live, position->lsn()));
     if (own && own->transaction_id == position->transaction_id) {
@@ -362,7 +364,7 @@ Status Rehearser::ReadManifest(PartitionId partition, bool must_exist) {
 
 Status Rehearser::Record(PartitionId partition, Rehearsal record, const Status& outcome,
                          std::int64_t begun) {
-  const std::optional<std::string> name = deps_.node.FindName(partition);
+  const std::optional<std::string> name = deps_.node.catalog().FindName(partition);
   if (!name || deps_.cancelled.stop_requested()) {
     return Ok();
   }

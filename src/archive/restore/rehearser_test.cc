@@ -82,7 +82,7 @@ TEST_F(RehearserTest, EachRepositoryPassesOnceInAnIntervalAndSleepsOn) {
   EXPECT_EQ(trials_, 3);
   EXPECT_LT(RunOn(32).oldest, days(1));
   EXPECT_EQ(world_.logger.Count("restore rehearsed"), 6);
-  EXPECT_EQ(world_.node->FindOpenRepository("a"), nullptr);
+  EXPECT_EQ(world_.node->repositories().FindOpen("a"), nullptr);
 }
 
 TEST_F(RehearserTest, APassThatIsDatedAheadIsRepeatedUntilOnePasses) {

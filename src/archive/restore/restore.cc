@@ -26,6 +26,7 @@
 #include "archive/write/positions.h"
 #include "base/codes.h"
 #include "cluster/partition/partition.h"
+#include "cluster/scrubbing/replica_checks.h"
 #include "env/wall_clock.h"
 #include "git/object/lfs_pointer.h"
 #include "objects/accepted_pack.h"
@@ -86,7 +87,7 @@ bool IsTransientRestoreError(const Error& error, const cluster::Node& node) {
   }
   const Code code = error.code();
   if (code == Code::kConflict) {  // A change of leader ends a batch in this way, too.
-    return node.DescribeNodes().size() > 1;
+    return node.membership().DescribeNodes().size() > 1;
   }
   return WasInterrupted(code) || code == Code::kResourceExhausted || code == Code::kCancelled ||
          code == Code::kDeadlineExceeded;
@@ -277,7 +278,7 @@ class Restorer {
 
   // The closure rule has held for each pack. This is the second witness, and it also follows the purges.
   Status CheckResult() {
-    const cluster::CheckReport report = QUORATE_TRY(node_.Check(repository_, {}));
+    const cluster::CheckReport report = QUORATE_TRY(node_.replica_checks().Run(repository_, {}));
     const std::vector<objects::Damage>& damages = report.replicas.front().found.damages;
     return damages.empty()
                ? Ok()
@@ -623,7 +624,7 @@ class Restorer {
   Status RemoveObjects() {
     // The packs of its origin have objects that no reader of the fork may fetch. All that its own history names stays.
     if (HasOthersPacks()) {
-      QUORATE_TRY(node_.Prune(
+      QUORATE_TRY(node_.maintenance().Prune(
           repository_,
           {.grace = std::chrono::years(50), .without_archive = true, .fork_is_complete = true}));
     }
@@ -632,7 +633,7 @@ class Restorer {
       const cluster::Erasure erasure = QUORATE_TRY(repository_.objects().SharesAnyOf(purged))
                                            ? cluster::Erasure::kAllPacks
                                            : cluster::Erasure::kOwnPacks;
-      const cluster::PurgeReport report = QUORATE_TRY(node_.Purge(
+      const cluster::PurgeReport report = QUORATE_TRY(node_.maintenance().Purge(
           repository_, purged, {}, [](std::string_view) {}, erasure));
       // A fork or a copy may have linked a pack meanwhile.
       if (report.removed.still_reached.empty() &&
@@ -747,7 +748,7 @@ bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptio
     return false;
   }
   // Expired credentials, a lost mount and a full disk are faults of no repository.
-  return files.CheckIsThere() && node.CheckWritable();
+  return files.CheckIsThere() && node.repositories().CheckWritable();
 }
 
 Error AsLasting(const Error& error) {

@@ -17,6 +17,7 @@
 #include "base/prng.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/common/versions.h"
+#include "cluster/housekeeping/archive_wait.h"
 #include "env/testing/file_system_wrapper.h"
 #include "txn/consumer.h"
 
@@ -320,7 +321,7 @@ TEST_F(RestoreTest, ARepositoryThatNeverArrivedIsNoEmptyOne) {
   ASSERT_TRUE(Eventually(
       [&] { return is_recorded() && ReadContents(files_, {})->server.records.contains(key); }));
   archiver_->Stop();
-  world_.node->SetArchive({});
+  world_.node->archive_link().Set({});
   ASSERT_TRUE(files_.Remove("repositories"));
 
   auto results = Restore();
@@ -449,7 +450,7 @@ TEST_F(RestoreTest, ANewBaseMakesUpForDamageBeforeIt) {
 TEST_F(RestoreTest, TheLeaderGoesOnInATimelineThatARenewalHasBegun) {
   const git::ObjectId first = Push(*repository_, "first");
   Start();
-  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.node->archive_wait().Await("a"));
   ASSERT_TRUE(world_.files.WriteFile(
       target_ + "/" + FilesOf(repository_->partition(), ".changes").back(), "rotten"));
   ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
@@ -492,7 +493,7 @@ TEST_F(RestoreTest, AMomentWhoseObjectsWereRemovedIsInexact) {
   Push(*repository_, "forced away", {first});
   const Lsn entry = repository_->transactions().status().applied;
   Push(*repository_, "last", {first});
-  ASSERT_GT(world_.node->Prune(*repository_, {})->objects, 0U);
+  ASSERT_GT(world_.node->maintenance().Prune(*repository_, {})->objects, 0U);
   ArchiveAll();
 
   const Restored restored = Restore({.lsn = entry})["a"];
@@ -675,7 +676,7 @@ TEST_F(RestoreTest, AForkSharesPacksAndGetsNoOtherObjectsOfItsOrigin) {
     EXPECT_TRUE(Restore()["fork"].end);
     EXPECT_EQ(RestoredMain("fork"), main);
     EXPECT_FALSE(RestoredHas("fork", hidden));
-    EXPECT_EQ(Restoration().node->FindOrigin("fork").has_value(), has_origin);
+    EXPECT_EQ(Restoration().node->catalog().FindOrigin("fork").has_value(), has_origin);
     static_cast<void>(world_.Delete("a"));
     ArchiveAll();
   }
@@ -746,13 +747,13 @@ TEST_F(RestoredFamilyTest, AForkWithoutReferencesKeepsNoInheritedObjects) {
     return transaction.StageHead(fork->id(),
                                  {.id = {}, .peeled = std::nullopt, .symref = "refs/heads/other"});
   };
-  ASSERT_TRUE(
-      world_.node->Fork({.from = "a", .to = "fork", .actor = "ann", .stage_refs = configure}));
+  ASSERT_TRUE(world_.node->repositories().Fork(
+      {.from = "a", .to = "fork", .actor = "ann", .stage_refs = configure}));
   ArchiveAll();
 
   EXPECT_TRUE(Restore()["fork"].end);
 
-  EXPECT_EQ(Restoration().node->FindOrigin("fork"), "a");
+  EXPECT_EQ(Restoration().node->catalog().FindOrigin("fork"), "a");
   EXPECT_FALSE(RestoredHas("fork", secret));
 }
 

@@ -34,7 +34,7 @@ constexpr std::size_t kRestoredAtOnce = 6;  // They mostly wait for syncs and fo
 constexpr std::size_t kKeysAtOnce = 1000;
 
 Found FindOpened(cluster::Node& node, const std::string& name) {
-  return env::Await<Found>([&](auto done) { node.FindRepository(name, std::move(done)); });
+  return env::Await<Found>([&](auto done) { node.repositories().Find(name, std::move(done)); });
 }
 
 // It begins with the objects of `origin`, and with no references.
@@ -49,7 +49,7 @@ Status MakeEmptyFork(cluster::Node& node, const ArchivedRepository& origin,
                : transaction.StageHead(
                      made->id(), {.id = {}, .peeled = std::nullopt, .symref = fork.default_branch});
   };
-  return node.Fork(
+  return node.repositories().Fork(
       {.from = origin.name, .to = fork.name, .actor = "quorate", .stage_refs = stage_head});
 }
 
@@ -64,11 +64,11 @@ Found FindOrCreate(cluster::Node& node, const ArchivedRepository& archived,
     return FindOpened(node, archived.name);
   }
   return env::Await<Found>([&](auto done) {
-    node.CreateRepository({.name = archived.name,
-                           .format = archived.format,
-                           .default_branch = archived.default_branch,
-                           .takes_settings = true},
-                          std::move(done));
+    node.repositories().Create({.name = archived.name,
+                                .format = archived.format,
+                                .default_branch = archived.default_branch,
+                                .takes_settings = true},
+                               std::move(done));
   });
 }
 
@@ -176,7 +176,7 @@ class ServerRestorer {
         return restored.end;
       }
       restored.end = AsLasting(restored.end.error());
-      if (node_.KnowsRepository(archived.name)) {
+      if (node_.catalog().Knows(archived.name)) {
         restored.warnings.emplace_back(
             "it may still have objects that were purged, or that only its origin should have");
       }
@@ -321,7 +321,7 @@ Result<std::set<std::string>> ListNamesBeforeMoves(const txn::Snapshot& meta,
 
 Status MoveSettings(cluster::Node& node, const std::vector<RepeatedMove>& moves) {
   for (const RepeatedMove& move : moves) {
-    QUORATE_TRY(node.ChangeAccess("quorate").Run([&move](txn::Transaction& transaction) {
+    QUORATE_TRY(node.metadata().ChangeAccess("quorate").Run([&move](txn::Transaction& transaction) {
       return access::StageRenaming(transaction,
                                    {.from = move.from, .to = move.to, .reuses_name = true});
     }));

@@ -72,7 +72,7 @@ class ArchiveFixture : public ::testing::Test {
   void Finish() {
     EXPECT_TRUE(archiver_->Finish(std::chrono::minutes(2)));
     archiver_->Stop();
-    world_.node->SetArchive({});
+    world_.node->archive_link().Set({});
   }
   void ArchiveAll(std::chrono::seconds keep = {}) {
     Start(keep);
@@ -87,7 +87,7 @@ class ArchiveFixture : public ::testing::Test {
     file.begins_term = 0;
     file.follows = {.name = name.ToString(), .digest = name.digest};
     if (file.progress) {
-      file.progress->running_time = world_.node->running_time().Stamp().value();
+      file.progress->running_time = world_.node->metadata().running_time.Stamp().value();
     }
     name.unix_micros = Now();
     name.all = false;
@@ -148,7 +148,8 @@ class ArchiveFixture : public ::testing::Test {
                            txn::Transaction& transaction) {
       return transaction.StageRef(Move(*fork, kMain, main));
     };
-    EXPECT_TRUE(world_.node->Fork({.from = from, .to = to, .actor = "ann", .stage_refs = stage}));
+    EXPECT_TRUE(world_.node->repositories().Fork(
+        {.from = from, .to = to, .actor = "ann", .stage_refs = stage}));
     return world_.Find(to).value();
   }
 

@@ -36,14 +36,14 @@ constexpr std::size_t kRecordedAtOnce = 1000;
 
 Result<std::deque<PartitionId>> ListPartitionsOf(cluster::Node& node) {
   std::deque<PartitionId> partitions;
-  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.ListRepositories())) {
+  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.repositories().List())) {
     partitions.push_back(repository.partition);
   }
   return partitions;
 }
 
 bool LacksReplica(const cluster::Node& node, PartitionId partition) {
-  const Result<cluster::StoredRepository> stored = node.ReadStored(partition);
+  const Result<cluster::StoredRepository> stored = node.repositories().ReadStored(partition);
   return stored && stored->snapshot.lsn() == Lsn{} && !stored->has_unapplied;
 }
 
@@ -101,7 +101,7 @@ Result<Writers> Archiver::ReadWriters() const {
 }
 
 void Archiver::Start() {
-  deps_.node.SetArchive(
+  deps_.node.archive_link().Set(
       {.describe = [this] { return Describe(); },
        .archived =
            [this](PartitionId partition) {
@@ -204,7 +204,7 @@ Status Archiver::Round() {
 
 void Archiver::MeasureLed() {
   std::set<PartitionId> led;
-  for (const cluster::LedRepository& repository : deps_.node.LedRepositories()) {
+  for (const cluster::LedRepository& repository : deps_.node.repositories().ListLed()) {
     led.insert(repository.partition);
     MutexLock lock(mutex_);
     const auto found = entries_.find(repository.partition);
@@ -227,7 +227,7 @@ void Archiver::MeasureLed() {
 // `repo archive` may have begun a timeline through any node. No restore reads what is added to the former one.
 Status Archiver::NoticeTimelines() {
   if (position_watch_ == nullptr) {
-    position_watch_ = deps_.node.key_watches().Watch(
+    position_watch_ = deps_.node.metadata().key_watches.Watch(
         [](std::string_view key) { return key.starts_with(kPositionKeys); });
   }
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
@@ -258,7 +258,7 @@ Status Archiver::NoticeRenewals() {
   // An error ends the watch, so the next round reads the keys again.
   const std::shared_ptr<cluster::KeyWatch> watch =
       renewal_watch_ ? std::exchange(renewal_watch_, nullptr)
-                     : deps_.node.key_watches().Watch(IsRenewalKey);
+                     : deps_.node.metadata().key_watches.Watch(IsRenewalKey);
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
   if (const auto news = watch->AdvanceTo(meta.lsn()); news && news->empty()) {
     renewal_watch_ = watch;
@@ -303,9 +303,9 @@ bool Archiver::HasNoticed(const Writers& writers) const {
 
 void Archiver::MeasureClosed() {
   const std::vector<PartitionId> closed =
-      deps_.node.ClosedSince(closed_cursor_, cluster::Closings::kAll);
+      deps_.node.repositories().ClosedSince(closed_cursor_, cluster::Closings::kAll);
   const std::vector<PartitionId> led =
-      deps_.node.ClosedSince(led_cursor_, cluster::Closings::kLedHere);
+      deps_.node.repositories().ClosedSince(led_cursor_, cluster::Closings::kLedHere);
   for (const PartitionId partition : closed) {
     MeasureOne(partition, [this](Entry& entry) {
       entry.due = true;
@@ -322,7 +322,7 @@ void Archiver::MeasureClosed() {
 
 // Gives a replica an entry with its present lag.
 void Archiver::MeasureOne(PartitionId partition, const std::function<void(Entry&)>& mark) {
-  const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(partition);
+  const Result<cluster::StoredRepository> stored = deps_.node.repositories().ReadStored(partition);
   if (!stored) {
     return;  // It was deleted. A replica whose store cannot be read is fenced, and reported as that.
   }
@@ -353,7 +353,7 @@ void Archiver::MeasureOne(PartitionId partition, const std::function<void(Entry&
 // After the start every replica is measured. Then, and each day, each is compared with the archive, which notices lost
 // files and a history that was rolled back. A new cluster version may record more in the positions, so it begins a sweep.
 Status Archiver::ContinueSweep() {
-  const std::uint32_t version = deps_.node.version_in_use();
+  const std::uint32_t version = deps_.node.version().in_use();
   if (!swept_at_ || (to_compare_.empty() && (Now() >= *swept_at_ + SweepInterval(keep_).count() ||
                                              version != swept_version_))) {
     to_compare_ = QUORATE_TRY(ListPartitionsOf(deps_.node));
@@ -497,7 +497,7 @@ Status Archiver::RecordPositions() {
 }
 
 Status Archiver::RecordOverdue() {
-  if (!usable_ || !deps_.node.CheckContact()) {
+  if (!usable_ || !deps_.node.membership().CheckContact()) {
     return Ok();
   }
   constexpr std::int64_t kRecordedSeconds = 60;
@@ -545,7 +545,7 @@ bool Archiver::HasFinished() const {
     return (entry.due || entry.running) &&
            (entry.led || ((entry.lag.oldest || entry.unchecked) && entry.wakes_at <= now));
   });
-  const bool records = !to_record_.empty() && deps_.node.CheckContact().has_value();
+  const bool records = !to_record_.empty() && deps_.node.membership().CheckContact().has_value();
   return measured_all_ && !distrusts_ && !works && !records && server_.HasWrittenAll() &&
          !server_.has_deferred();
 }
@@ -564,7 +564,7 @@ std::string Archiver::FindUnknownState() const {
   if (unchecked > 0) {
     return fmt::format("{} repositories have yet to be compared or written", unchecked);
   }
-  if (const Status contact = deps_.node.CheckContact(); !contact) {
+  if (const Status contact = deps_.node.membership().CheckContact(); !contact) {
     return contact.error().message();
   }
   return server_.AwaitsFirstFile() ? "the new leader of the catalog has yet to write a manifest"
@@ -573,16 +573,18 @@ std::string Archiver::FindUnknownState() const {
 
 // Between two leaders, no node has a repository among its entries.
 bool Archiver::LacksChangeOfElecting() const {
-  return std::ranges::any_of(deps_.node.ListElecting(), [this](PartitionId partition) {
-    const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(partition);
-    const Result<Lag> lag = stored ? Measure(*stored, std::nullopt) : stored.error();
-    return lag && lag->oldest;
-  });
+  return std::ranges::any_of(
+      deps_.node.repositories().ListElecting(), [this](PartitionId partition) {
+        const Result<cluster::StoredRepository> stored =
+            deps_.node.repositories().ReadStored(partition);
+        const Result<Lag> lag = stored ? Measure(*stored, std::nullopt) : stored.error();
+        return lag && lag->oldest;
+      });
 }
 
 cluster::ArchiveDescription Archiver::Describe() const {
   const bool awaits_leader = LacksChangeOfElecting();
-  const std::vector<cluster::LedRepository> led = deps_.node.LedRepositories();
+  const std::vector<cluster::LedRepository> led = deps_.node.repositories().ListLed();
   const std::int64_t now = WallMicros();
   // In the order of a leader's steps: it sees the keys, records a new timeline, and writes the manifest.
   const std::optional<std::chrono::nanoseconds> wait = server_.FindLag();

@@ -21,6 +21,7 @@
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/positions.h"
 #include "cluster/common/replica_holds.h"
+#include "cluster/housekeeping/archive_wait.h"
 #include "env/testing/file_system_wrapper.h"
 #include "git/config/repository_config.h"
 #include "txn/blocking.h"
@@ -229,14 +230,14 @@ TEST_F(ArchiverTest, TheLeaderContinuesFromTheBaseOfARenewal) {
   Start();
   ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
   const git::ObjectId second = Push(*repository, "second", {first});
-  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.node->archive_wait().Await("a"));
   ASSERT_TRUE(world_.files.WriteFile(
       target_ + "/" + FilesOf(repository->partition(), ".pack").front(), "rotten"));
   Push(*repository, "needs what the base lacks", {second});
   const git::ObjectId based = Push(*repository, "forced");
   ASSERT_TRUE(Renew(files_, *world_.node, *repository, world_.clock.WallUnix(), {}));
   const git::ObjectId last = Push(*repository, "last", {based});
-  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.node->archive_wait().Await("a"));
   Finish();
 
   EXPECT_TRUE(Restore()["a"].end);
@@ -246,7 +247,7 @@ TEST_F(ArchiverTest, TheLeaderContinuesFromTheBaseOfARenewal) {
 TEST_F(ArchiverTest, ADeletionWaitsUntilAManifestNamesTheRepository) {
   Start();
   const git::ObjectId only = Push(*world_.Create("a").value(), "only");
-  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.node->archive_wait().Await("a"));
   const std::int64_t before = Now();
   ASSERT_TRUE(world_.Delete("a"));
   Finish();
@@ -342,7 +343,7 @@ TEST_F(ArchiverTest, ARepositoryThatIsArchivedIsNotOpened) {
 
   EXPECT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
   Finish();
-  EXPECT_THAT(world_.node->LedRepositories(), ::testing::IsEmpty());
+  EXPECT_THAT(world_.node->repositories().ListLed(), ::testing::IsEmpty());
 }
 
 TEST_F(ArchiverTest, TheLagIsTheAgeOfTheOldestChangeThatIsMissing) {
@@ -372,12 +373,12 @@ TEST_F(ArchiverTest, PruningKeepsWhatTheArchiveLacks) {
   ASSERT_TRUE(Fails("odd content"));
   archiver_->Stop();  // So it waits no ten seconds.
 
-  EXPECT_FALSE(world_.node->AwaitArchived("a"));
-  EXPECT_TRUE(world_.node->Prune(*repository, {})->waits_for_archive);
+  EXPECT_FALSE(world_.node->archive_wait().Await("a"));
+  EXPECT_TRUE(world_.node->maintenance().Prune(*repository, {})->waits_for_archive);
   EXPECT_TRUE(repository->objects().Contains(forced_away).value());
 
   Start();
-  EXPECT_GT(world_.node->Prune(*repository, {})->objects, 0U);
+  EXPECT_GT(world_.node->maintenance().Prune(*repository, {})->objects, 0U);
   Finish();
   Restore();
   EXPECT_TRUE(RestoredHas("a", forced_away));

@@ -42,7 +42,7 @@ Result<T> AwaitBriefly(const txn::Pace& pace, const std::stop_token& cancelled,
 Result<Handle> Open(cluster::Node& node, const std::string& name,
                     const std::stop_token& cancelled) {
   return AwaitBriefly<Handle>(node.meta().pace(), cancelled,
-                              [&](auto done) { node.FindRepository(name, std::move(done)); });
+                              [&](auto done) { node.repositories().Find(name, std::move(done)); });
 }
 
 // With all that the group had committed before the call.
@@ -142,7 +142,7 @@ Result<Archiver::Next> Archiver::Work(PartitionId partition, Entry& work) {
     work.archived_state = nullptr;
     return Next::kNothing;
   };
-  const Result<cluster::StoredRepository> stored = deps_.node.ReadStored(partition);
+  const Result<cluster::StoredRepository> stored = deps_.node.repositories().ReadStored(partition);
   if (!stored && stored.error().code() == Code::kNotFound) {
     return leave();
   }
@@ -403,7 +403,7 @@ Status Archiver::CatchUp(const std::string& name) {
   for (int look = 0; look < kPolls; ++look) {
     QUORATE_TRY(ReadCurrent(**repository, cancelled_.get_token()));
     const Result<cluster::StoredRepository> stored =
-        deps_.node.ReadStored((*repository)->partition());
+        deps_.node.repositories().ReadStored((*repository)->partition());
     if (!stored) {
       return stored.error().code() == Code::kNotFound ? Ok() : Status(stored.error());
     }

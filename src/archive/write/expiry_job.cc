@@ -69,7 +69,7 @@ Status ExpiryJob::RecordVerdict(const Status& verdict) const {
 
 bool ExpiryJob::IsResponsible() const {
   return keep_.count() > 0 && deps_.node.meta().status().leading &&
-         deps_.node.running_time().ages_data();
+         deps_.node.metadata().running_time.ages_data();
 }
 
 Status ExpiryJob::SetMetric() const {
@@ -137,7 +137,7 @@ Status ExpiryJob::RunPass() {
                                 .on_end = [&] { return RecordPass({.due = pass.due}); }};
   const ExpiryWitnesses witnesses{
       .trial = deps_.trial,
-      .is_live = [this](PartitionId id) { return deps_.node.FindName(id).has_value(); },
+      .is_live = [this](PartitionId id) { return deps_.node.catalog().FindName(id).has_value(); },
       .confirm = deps_.confirm_alone};
   std::size_t deleted = 0;
   const auto since = Expire(

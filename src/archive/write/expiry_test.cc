@@ -470,7 +470,7 @@ class PurgedForkTest : public ExpiryTest {
     ArchiveAll();
   }
   Handle Find(const std::string& name) {
-    return (world_.node->KnowsRepository(name) ? world_.Find(name) : world_.Create(name)).value();
+    return (world_.node->catalog().Knows(name) ? world_.Find(name) : world_.Create(name)).value();
   }
   // Archives all, and returns the pack that has the newest commit of a repository.
   std::string ArchiveLastPack(const std::string& name) {
@@ -481,7 +481,8 @@ class PurgedForkTest : public ExpiryTest {
   git::ObjectId RewriteAndPurge(const std::string& name, const git::ObjectId& secret) {
     const Handle repository = Find(name);
     const git::ObjectId clean = Push(*repository, "clean " + name, {common_});
-    EXPECT_TRUE(world_.node->Purge(*repository, {secret}, {}, [](std::string_view) {}));
+    EXPECT_TRUE(
+        world_.node->maintenance().Purge(*repository, {secret}, {}, [](std::string_view) {}));
     EXPECT_FALSE(repository->objects().Contains(secret).value());
     EXPECT_TRUE(RecordPurge(world_.node->meta(), repository->partition(), {secret},
                             world_.clock.WallUnix(), {}));
@@ -550,7 +551,8 @@ TEST_F(PurgedForkTest, AForkKeepsNoPackWithAnObjectThatItsOriginHasOnlyPruned) {
   const std::string pack = ArchiveLastPack("a");
   ASSERT_TRUE(Needs("b", pack));
   Push(*Find("a"), "clean", {common_});
-  ASSERT_GT(world_.node->Prune(*Find("a"), {.without_archive = true}).value().objects, 0U);
+  ASSERT_GT(world_.node->maintenance().Prune(*Find("a"), {.without_archive = true}).value().objects,
+            0U);
   const git::ObjectId clean = RewriteAndPurge("b", secret);
   ArchiveOn(1, 1);
 

@@ -113,7 +113,8 @@ Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
 
 Result<bool> IsBaseOfOriginDue(const ArchiveFiles& files, cluster::Node& node,
                                const cluster::StoredRepository& fork, std::chrono::seconds keep) {
-  const Result<cluster::StoredRepository> origin = node.ReadStored(fork.identity.forked_from);
+  const Result<cluster::StoredRepository> origin =
+      node.repositories().ReadStored(fork.identity.forked_from);
   if (!origin) {
     return false;
   }
@@ -168,7 +169,7 @@ Result<ForkSharing::Shares> ForkSharing::ForBase() {
 // The origin's segments up to the fork, or up to the first that may have a purged object. Ids of objects mean the same in
 // every history, so this needs no comparison of the two. Damage of the origin is a reason for a copy.
 Result<ForkSharing::Shares> ForkSharing::FindInOrigin() {
-  if (!deps_.node.FindName(origin())) {
+  if (!deps_.node.catalog().FindName(origin())) {
     return Shares();
   }
   const Lsn forked_at = deps_.stored.identity.forked_at;
@@ -338,12 +339,12 @@ objects::ObjectStore* ForkSharing::OpenObjects(PartitionId partition) {
   using Found = Result<std::shared_ptr<cluster::Repository>>;
   const bool is_new = !opened_.contains(partition);
   std::shared_ptr<cluster::Repository>& repository = opened_[partition];
-  if (const std::string name = deps_.node.FindName(partition).value_or("");
+  if (const std::string name = deps_.node.catalog().FindName(partition).value_or("");
       is_new && !name.empty()) {
     const Found found =
         env::Await<Found>({.timeout = deps_.node.meta().pace().Extend(kOriginOpensWithin),
                            .cancelled = env::OnStop(deps_.cancelled)},
-                          [&](auto done) { deps_.node.FindRepository(name, std::move(done)); })
+                          [&](auto done) { deps_.node.repositories().Find(name, std::move(done)); })
             .value_or(Error(Code::kUnavailable, "the repository does not answer"));
     // Git reads the objects of SHA-256, and needs its directory.
     if (found && (*found)->partition() == partition && (*found)->objects().PrepareForGit()) {

@@ -19,7 +19,7 @@ constexpr std::size_t kOrphansAtOnce = 5000;
 }  // namespace
 
 ManifestKeys::ManifestKeys(cluster::Node& node, const env::Clock& clock)
-    : node_(node), clock_(clock), watch_(node.key_watches().Watch(IsManifestKey)) {
+    : node_(node), clock_(clock), watch_(node.metadata().key_watches.Watch(IsManifestKey)) {
 }
 
 Status ManifestKeys::AdvanceTo(const txn::Snapshot& meta, const std::string& archive) {
@@ -52,7 +52,7 @@ Status ManifestKeys::AdvanceTo(const txn::Snapshot& meta, const std::string& arc
 
 std::set<PartitionId> ManifestKeys::TakeChangedReplicas() {
   std::set<PartitionId> changed = std::exchange(young_, {});
-  const std::map<PartitionId, Lsn> before = std::exchange(open_, node_.ListOpen());
+  const std::map<PartitionId, Lsn> before = std::exchange(open_, node_.repositories().ListOpen());
   for (const auto& [partition, applied] : open_) {
     if (const auto found = before.find(partition);
         found == before.end() || found->second != applied) {
@@ -60,7 +60,7 @@ std::set<PartitionId> ManifestKeys::TakeChangedReplicas() {
     }
   }
   const std::vector<PartitionId> closed =
-      node_.ClosedSince(closed_cursor_, cluster::Closings::kAll);
+      node_.repositories().ClosedSince(closed_cursor_, cluster::Closings::kAll);
   changed.insert(closed.begin(), closed.end());
   return changed;
 }
@@ -95,7 +95,7 @@ Status ManifestKeys::Survey(const txn::Snapshot& meta, std::set<PartitionId>& to
 
 Status ManifestKeys::Check(const txn::Snapshot& meta, PartitionId partition) {
   const std::optional<std::string> position = QUORATE_TRY(meta.FindKey(PositionKeyOf(partition)));
-  if (position && !node_.FindName(partition)) {
+  if (position && !node_.catalog().FindName(partition)) {
     orphans_.insert(partition);
   } else {
     orphans_.erase(partition);

@@ -70,7 +70,7 @@ class ManifestKeysPropTest : public cluster::ClusterTest,
   // A change that is refused or interrupted is as good as any other.
   void ChangeSomething() {
     cluster::World& world = *nodes_[AwaitLeader()];
-    const auto all = world.node->ListRepositories().value();
+    const auto all = world.node->repositories().List().value();
     const std::uint64_t kind = prng_.Below(12);
     if (kind < 2 || all.empty()) {
       static_cast<void>(world.Create(Draw("r", 8)));
@@ -139,7 +139,7 @@ class ManifestKeysPropTest : public cluster::ClusterTest,
     EXPECT_TRUE(meta.ForEachKey("", [&records](std::string_view key, std::string_view value) {
       return !IsManifestKey(key) || records.emplace(key, value).second;
     }));
-    const auto all = node.ListRepositories().value();
+    const auto all = node.repositories().List().value();
     for (const cluster::RepositoryDescription& one : all) {
       const auto overdue =
           FindFirstChanges(node, one.partition, node.wall_clock().Now().count()).overdue;
@@ -177,8 +177,8 @@ class ManifestKeysPropTest : public cluster::ClusterTest,
   }
   // The status of a replica follows its store by a moment.
   static bool HasPublishedAll(const cluster::Node& node) {
-    return std::ranges::all_of(node.ListOpen(), [&node](const auto& open) {
-      const auto stored = node.ReadStored(open.first);
+    return std::ranges::all_of(node.repositories().ListOpen(), [&node](const auto& open) {
+      const auto stored = node.repositories().ReadStored(open.first);
       return !stored || stored->snapshot.lsn() == open.second;
     });
   }

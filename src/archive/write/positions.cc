@@ -110,7 +110,7 @@ Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
 Result<std::map<std::string, Lsn>> FindWaitingHooks(cluster::Node& node,
                                                     const cluster::StoredRepository& stored,
                                                     Lsn archived) {
-  if (node.version_in_use() < cluster::kVersionOfEventStarts) {
+  if (node.version().in_use() < cluster::kVersionOfEventStarts) {
     return hooks::Positions();
   }
   return hooks::FindWaiting(node.access(), stored, archived, node.wall_clock());

@@ -20,7 +20,7 @@ Status RecordRenewal(cluster::Node& node, PartitionId renewed, std::chrono::micr
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(transaction.StageKey(key_of(renewed), std::nullopt, std::to_string(now.count())));
     for (const auto& [partition, text] : QUORATE_TRY(ReadRenewals(transaction.snapshot()))) {
-      if (!node.FindName(partition)) {
+      if (!node.catalog().FindName(partition)) {
         QUORATE_TRY(transaction.StageKey(key_of(partition), std::nullopt, std::nullopt));
       }
     }
@@ -70,13 +70,14 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
   ArchivedState archived_state =
       QUORATE_TRY(ArchivedState::Read(files, repository.partition(), contest));
   QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
-  cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(repository.partition()));
+  cluster::StoredRepository stored =
+      QUORATE_TRY(node.repositories().ReadStored(repository.partition()));
   if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {
     if (QUORATE_TRY(archived_state.Fits(stored))) {
       return Lsn{};
     }
     QUORATE_TRY(CommitNeutralChanges(repository, cancelled));
-    stored = QUORATE_TRY(node.ReadStored(repository.partition()));
+    stored = QUORATE_TRY(node.repositories().ReadStored(repository.partition()));
   }
   if (!QUORATE_TRY(archived_state.Fits(stored))) {
     archived_state.BeginTimeline();

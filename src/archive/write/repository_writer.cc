@@ -54,11 +54,12 @@ Segment RepositoryWriter::NewSegment(std::uint32_t timeline, const Tip* before) 
 
 Result<bool> RepositoryWriter::WaitsForOrigin(const ArchivedState& archived_state) const {
   const cluster::RepositoryIdentity& fork = deps_.stored.identity;
-  if (archived_state.tip() || !deps_.node.FindName(fork.forked_from)) {
+  if (archived_state.tip() || !deps_.node.catalog().FindName(fork.forked_from)) {
     return false;
   }
   // The origin may have been empty, or have no replica here.
-  const Result<cluster::StoredRepository> origin = deps_.node.ReadStored(fork.forked_from);
+  const Result<cluster::StoredRepository> origin =
+      deps_.node.repositories().ReadStored(fork.forked_from);
   return origin && QUORATE_TRY(FindStamp(*origin, fork.forked_at)) &&
          QUORATE_TRY(ListChain(deps_.files, fork.forked_from)).end() < fork.forked_at;
 }

@@ -21,7 +21,7 @@ class RepositoryWriterTest : public OneRepositoryFixture {
   // Writes one segment for each new change.
   void AppendOneByOne() {
     const cluster::StoredRepository stored =
-        world_.node->ReadStored(repository_->partition()).value();
+        world_.node->repositories().ReadStored(repository_->partition()).value();
     ArchivedState state = ArchivedState::Read(files_, stored.partition, {}).value();
     const RepositoryWriter writer({.files = files_,
                                    .node = *world_.node,
@@ -54,7 +54,7 @@ TEST_F(RepositoryWriterTest, ALargeSegmentIsNotReadAgainForAWhile) {
   });
   AppendOneByOne();
   const cluster::StoredRepository stored =
-      world_.node->ReadStored(repository_->partition()).value();
+      world_.node->repositories().ReadStored(repository_->partition()).value();
   KnownTips known(1 << 20);
   const auto read = [&](std::int64_t now) {
     const TipMemory memory{.known = &known, .now = now, .trusted_for = std::chrono::seconds(10)};

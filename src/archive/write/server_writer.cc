@@ -150,7 +150,7 @@ Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool is_due, bool l
 
 // The first file with a running time begins the retention time, so it does not wait.
 std::chrono::seconds ServerWriter::FindHeartbeat() const {
-  if (!deps_.node.running_time().ages_data()) {
+  if (!deps_.node.metadata().running_time.ages_data()) {
     return kHeartbeat;
   }
   return noted_progress_ ? std::min<std::chrono::seconds>(kHeartbeat, SweepInterval(deps_.keep))
@@ -159,7 +159,7 @@ std::chrono::seconds ServerWriter::FindHeartbeat() const {
 
 Result<std::optional<ClusterProgress>> ServerWriter::FindProgress(
     const txn::Snapshot& snapshot) const {
-  cluster::RunningTime& time = deps_.node.running_time();
+  cluster::RunningTime& time = deps_.node.metadata().running_time;
   if (!time.ages_data()) {
     return std::optional<ClusterProgress>();
   }
@@ -203,7 +203,7 @@ Result<ManifestFile> ServerWriter::TakeFile(const txn::Snapshot& snapshot, bool 
 }
 
 void ServerWriter::Queue(const ManifestFileName& name, ManifestFile file, bool begins_term) {
-  file.cluster = HexEncode(deps_.node.cluster_id());
+  file.cluster = HexEncode(deps_.node.metadata().cluster_id);
   file.keep_seconds = deps_.keep.count();
   file.progress = noted_progress_;
   file.begins_term = begins_term ? noted_term_.value : 0;

@@ -5,6 +5,7 @@
 
 #include "archive/testing/archive_fixture.h"
 #include "base/bytes.h"
+#include "cluster/housekeeping/archive_wait.h"
 
 namespace quorate::archive {
 namespace {
@@ -92,9 +93,9 @@ TEST_F(SecondWriterTest, AFreshCopyMixesNothingIn) {
   TryCopy();
   const Until during{.unix_micros = Now()};
   const git::ObjectId second = Push(*repository, "second", {first_});
-  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.node->archive_wait().Await("a"));
   const git::ObjectId third = Push(*repository, "third", {second});
-  ASSERT_TRUE(world_.node->AwaitArchived("a"));
+  ASSERT_TRUE(world_.node->archive_wait().Await("a"));
   Finish();
 
   ExpectRestored(during, {{"a", first_}});
@@ -224,7 +225,7 @@ TEST_F(TenureTest, NoTermOrDeletionListsAllManifests) {
   archiver_.emplace(ArchiveFiles(std::make_unique<AgedFolder>(target_, world_.files)),
                     std::chrono::seconds(0), DepsOf(world_, pool_));
   archiver_->Start();
-  EXPECT_TRUE(Eventually([&] { return world_.node->AwaitArchived("a").has_value(); }));
+  EXPECT_TRUE(Eventually([&] { return world_.node->archive_wait().Await("a").has_value(); }));
   world_.clock.ahead = std::chrono::hours(2);
   Finish();
 
@@ -259,7 +260,7 @@ TEST_F(TenureTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
                  .logger = world_.logger,
                  .cancelled = {}});
   const auto at = world_.node->meta().LocalSnapshot()->position();
-  const ManifestFile file{.cluster = HexEncode(world_.node->cluster_id())};
+  const ManifestFile file{.cluster = HexEncode(world_.node->metadata().cluster_id)};
   world_.clock.ahead = std::chrono::hours(5);
   ASSERT_TRUE(tenure.Begin(at.term, {.unix_micros = Now(), .lsn = at.lsn, .all = true}, file));
   world_.clock.ahead = std::chrono::hours(0);

@@ -24,7 +24,7 @@ struct ArchiveHooks {
   std::function<ArchiveDescription()> describe{};
   // The archive has the changes of a partition up to this entry. 0 if that is not known.
   std::function<Lsn(PartitionId)> archived{};
-  // Node::AwaitArchived() for a repository of which this node has a replica.
+  // ArchiveWait::Await() for a repository of which this node has a replica.
   std::function<Status(const std::string& name)> catch_up{};
 };
 

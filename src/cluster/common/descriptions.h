@@ -243,7 +243,7 @@ struct ClusterDescription {
   std::vector<TransferDescription> transfers;   // To this node.
   std::optional<ArchiveDescription> archive{};  // Nothing: there is none.
   std::vector<NodeId> without_archive{};        // Nodes that write none, although others do.
-  std::size_t replicas = kDefaultReplicas;      // Node::replicas()
+  std::size_t replicas = kDefaultReplicas;      // Membership::replicas()
   std::uint32_t version = 1;                    // cluster_version.h
   std::optional<FinalizationDescription>
       finalization{};       // Nothing: this release knows no newer version.

@@ -1,4 +1,4 @@
-// NoLocalReplica: what an error of Node::FindRepository() knows if only other nodes have a replica of the
+// NoLocalReplica: what an error of RepositoryManager::Find() knows if only other nodes have a replica of the
 // repository. Below it: how the node that has one learns who the client is.
 #pragma once
 

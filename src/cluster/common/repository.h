@@ -63,7 +63,7 @@ struct CreateRepositoryOptions {
   std::string name;  // "group/project", without ".git".
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   std::string default_branch = "refs/heads/main";
-  // See Node::ReleaseUnchanged().
+  // See RepositoryManager::ReleaseUnchanged().
   bool removed_if_unchanged = false;
   bool reuses_name = false;     // It may be a former name of another repository, which loses it.
   bool takes_settings = false;  // The name may be reserved (access/reserved_names.h).
@@ -71,7 +71,7 @@ struct CreateRepositoryOptions {
   bool refuses_other_case = false;
   // The nodes that get a replica, this one among them; none: the cluster chooses.
   std::vector<NodeId> members{};
-  // Of a fork, or kMetaPartition for Node::CreateHidden(). Its creator finishes it, or gives it up (CatalogRecord::origin).
+  // Of a fork, or kMetaPartition for RepositoryManager::CreateHidden(). Its creator finishes it, or gives it up (CatalogRecord::origin).
   PartitionId origin{};
   Lsn origin_at{};  // RepositoryIdentity::forked_at
 };
@@ -124,7 +124,7 @@ struct LostLfsFile {
 
 struct CheckReport {
   std::vector<CheckedReplica> replicas{};  // That of this node first.
-  bool replace_here = false;               // The caller should call Node::ReplaceReplica().
+  bool replace_here = false;               // The caller should call ReplicaChecks::GiveUp().
   std::uint64_t lfs_files = 0;             // That each replica has hashed.
   std::uint64_t lfs_files_lost = 0;
   std::vector<LostLfsFile> first_lost{};

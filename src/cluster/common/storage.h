@@ -50,7 +50,7 @@ struct PruneOptions {
   std::vector<git::ObjectId> named{};
   std::stop_token cancelled{};
   std::function<void(std::string_view line)> on_step{};
-  // What later entries have named stays, unless it is among `named`. Node::Prune() sets it, except `without_archive`.
+  // What later entries have named stays, unless it is among `named`. Maintenance::Prune() sets it, except `without_archive`.
   Lsn archived = ArchiveLink::kEverything;
   bool without_archive = false;
   // For a purge, like `named`: only these LFS files, unless a reference reaches a pointer to one.
@@ -59,7 +59,7 @@ struct PruneOptions {
   bool fork_is_complete = false;
   // Also the LFS files whose pointers this pruning does not remove, because the repository has none.
   bool lfs_without_pointers = false;
-  // With a `grace`: the entries up to here are older. Node::Prune() sets it.
+  // With a `grace`: the entries up to here are older. Maintenance::Prune() sets it.
   Lsn last_old{};
 };
 

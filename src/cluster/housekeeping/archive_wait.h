@@ -27,7 +27,7 @@ class ArchiveWait {
   };
   explicit ArchiveWait(const Deps& deps) : deps_(deps) {}
 
-  // As Node::AwaitArchived().
+  // As ArchiveWait::Await().
   Status Await(const std::string& name) const;
 
   // Answers the calls of other nodes from now on.

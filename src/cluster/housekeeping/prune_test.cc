@@ -114,13 +114,13 @@ class PruneTest : public ::testing::Test {
   }
   PruneDue FindDue(Repository& repository) {
     return FindPruneDue(txn::AwaitSnapshot(repository.transactions()).value(), days(10),
-                        world_.node->running_time(), world_.wall)
+                        world_.node->metadata().running_time, world_.wall)
         .value();
   }
   // As Housekeeping does it on this day. False: no pruning is due.
   bool PruneIfDue(Repository& repository, int day) {
     world_.PassTo(days(day) + hours(2) + std::chrono::minutes(++pushes_));
-    RunningTime& time = world_.node->running_time();
+    RunningTime& time = world_.node->metadata().running_time;
     EXPECT_TRUE(time.Flush());
     const PruneDue due = FindDue(repository);
     EXPECT_TRUE(due.needs_stamp ? StampChanges(repository.transactions(), time) : Ok());
@@ -135,7 +135,7 @@ class PruneTest : public ::testing::Test {
     return true;
   }
   std::uint64_t CountPruned(Repository& repository) {
-    return world_.node->Prune(repository, {.grace = days(10)}).value().objects;
+    return world_.node->maintenance().Prune(repository, {.grace = days(10)}).value().objects;
   }
   void RestartAfter(days time) {
     world_.PassTo(time);
@@ -274,12 +274,13 @@ TEST_F(PruneTest, NeitherAStartUnderAWrongClockNorAStopMakesAChangeOld) {
 TEST_F(PruneTest, NothingIsOldBeforeItsClusterVersion) {
   world_.options.version = kVersionOfRunningTime - 1;
   const std::shared_ptr<Repository> repository = CreateAfterOpening(left_);
-  EXPECT_TRUE(world_.node->Prune(*repository, {.grace = days(10)}).value().waits_for_version);
+  EXPECT_TRUE(
+      world_.node->maintenance().Prune(*repository, {.grace = days(10)}).value().waits_for_version);
   world_.PassTo(days(30));
   EXPECT_FALSE(FindDue(*repository).any());
   EXPECT_EQ(CountPruned(*repository), 0U);
   EXPECT_EQ(World::Read(*repository, "prune/last").value(), std::nullopt);
-  EXPECT_EQ(world_.node->Prune(*repository, {}).value().objects, 3U);
+  EXPECT_EQ(world_.node->maintenance().Prune(*repository, {}).value().objects, 3U);
 }
 
 TEST_F(PruneTest, StampsOfAnotherEpochAndTimesOfAnEarlierReleaseAreNoEvidence) {
@@ -316,7 +317,7 @@ TEST_F(PruneTest, AJobThatKeepsFailingIsOverdue) {
     const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
     ASSERT_EQ(Commit(*repository, Prepare(*repository, kMain, left_.commit)), kCommitted);
     ASSERT_TRUE(World::Read(*repository, "k"));
-    ASSERT_TRUE(StampChanges(repository->transactions(), world_.node->running_time()));
+    ASSERT_TRUE(StampChanges(repository->transactions(), world_.node->metadata().running_time));
     launcher_.bad = repository->partition().value;
   }
   RestartAfter(days(13));
@@ -345,11 +346,11 @@ TEST_F(PruneTest, UpkeepThatThrowsInOneRepositorySparesTheOthers) {
     ASSERT_EQ(Commit(*bad, Prepare(*bad, kMain, next.commit, Receive(*bad, next).value())),
               kCommitted);
     EXPECT_TRUE(WaitForLog("packs not joined" + reported));
-    ASSERT_TRUE(StampChanges(bad->transactions(), world_.node->running_time()));
+    ASSERT_TRUE(StampChanges(bad->transactions(), world_.node->metadata().running_time));
 
     const std::shared_ptr<Repository> good = CreateWithLeftover(left_, "good");
     good_partition = std::to_string(good->partition().value);
-    ASSERT_TRUE(world_.node->Prune(*good, {.grace = days(10)}));
+    ASSERT_TRUE(world_.node->maintenance().Prune(*good, {.grace = days(10)}));
   }
   RestartAfter(days(11));
 
@@ -367,7 +368,7 @@ TEST_F(PruneTest, APushPreparedOnObjectsThatWentIsRefused) {
   Result<txn::Transaction> on_it =
       Prepare(*repository, "refs/heads/next", next.commit, Receive(*repository, next).value());
 
-  const Result<PruneReport> pruned = world_.node->Prune(*repository, {});
+  const Result<PruneReport> pruned = world_.node->maintenance().Prune(*repository, {});
   ASSERT_TRUE(pruned) << pruned.error().ToString();
   EXPECT_GE(pruned->objects, 3U);
 
@@ -385,7 +386,7 @@ TEST_F(PruneTest, AReferenceThatMovesDuringThePlanKeepsItsObjects) {
     }
   };
 
-  EXPECT_TRUE(world_.node->Prune(*repository, {.on_step = move_back}));
+  EXPECT_TRUE(world_.node->maintenance().Prune(*repository, {.on_step = move_back}));
 
   EXPECT_TRUE(repository->objects().Contains(left_.blob).value());
 }
@@ -395,8 +396,9 @@ TEST_F(PruneTest, AReferenceThatMovesJustBeforeTheRemovalKeepsItsObjects) {
   ASSERT_TRUE(world_.Open());
   const std::shared_ptr<Repository> repository = CreateWithLeftover(left_);
   ASSERT_TRUE(ArmFaultPoints("txn.before_commit=delay:3000@1"));
-  auto purge = std::async(std::launch::async,
-                          [&] { return world_.node->Prune(*repository, {.named = {left_.blob}}); });
+  auto purge = std::async(std::launch::async, [&] {
+    return world_.node->maintenance().Prune(*repository, {.named = {left_.blob}});
+  });
   while (FaultPointPassages("txn.before_commit") == 0 &&
          purge.wait_for(std::chrono::milliseconds(10)) != std::future_status::ready) {
   }
@@ -425,7 +427,7 @@ TEST_F(PruneTest, RunsAtTheSameTimeComeOneAfterTheOther) {
   const auto keep_up = [&repository] { return repository->Repack({.everything = true}); };
   auto other = std::async(std::launch::async, keep_up);
   EXPECT_TRUE(keep_up());
-  EXPECT_TRUE(world_.node->Prune(*repository, {}));
+  EXPECT_TRUE(world_.node->maintenance().Prune(*repository, {}));
   EXPECT_TRUE(other.get());
   for (const git::SmallPush& push : pushes) {
     EXPECT_TRUE(repository->objects().Contains(push.blob).value());

@@ -82,48 +82,16 @@ class Node::Impl {
 
   NodeId id() const { return records_->identity()->node; }
   std::string cluster_id() const { return records_->identity()->cluster; }
-  const env::WallClock& wall_clock() const { return env_.wall; }
-  RunningTime& running_time() { return *running_time_; }
   OtherNodes* others() { return others_.get(); }
-  void FindRepository(const std::string& name, FindDone done);
-  void DeleteRepository(std::string name, WithoutMajority without_majority,
-                        std::optional<PartitionId> meant, Callback<Status> done);
   Status TransferLeadership(PartitionId id, NodeId to);
   Status TransferElsewhere(PartitionId id, NodeId to);
-  const DiskGuard& guard() const { return guard_; }
-  Repositories& repositories() { return *repositories_; }
-  const Catalog& catalog() const { return *catalog_; }
-  const Scrubber& scrubber() const { return *scrubber_; }
-  txn::TransactionManager& meta() { return meta_->transactions(); }
-  KeyWatches& key_watches() { return *key_watches_; }
-  access::AccessTable& access() { return access_; }
-  std::optional<std::chrono::seconds> FindStaleAge(const txn::TransactionManager& group) const;
   ClusterVersion& version() { return version_; }
-  access::AccessChanges ChangeAccess(std::string by) {
-    return {meta_->transactions(), env_.random, env_.wall, std::move(by), &access_};
-  }
-  std::string views() const { return data_->views(); }
 
-  Status Fork(const ForkOptions& options);
-  Result<std::shared_ptr<Repository>> CreateHidden(CreateRepositoryOptions options);
-  Status FinishHidden(std::shared_ptr<Repository> repository, const Status& filled);
-  Status RemoveUnfinished(const std::string& name);
-  Result<PruneReport> Prune(Repository& repository, PruneOptions options);
-  std::chrono::microseconds prune_grace() const { return options_.prune_grace; }
-  Result<PurgeReport> Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
-                            std::stop_token cancelled,
-                            const std::function<void(std::string_view)>& on_step, Erasure erasure);
-  ObjectTasks& object_tasks() { return *object_tasks_; }
-  Quotas& quotas() { return *quotas_; }
-  ReplicaChecks& replica_checks() { return *replica_checks_; }
   LiveRecovery& recovery() { return *recovery_; }
   std::map<NodeId, Result<RecoveryReport>> DescribeRecovery();
 
   ProcessProbe& probe() { return probe_; }
   std::map<NodeId, Result<std::string>> ProbeAll(ProbeTopic topic);
-
-  ArchiveLink& archive() { return archive_; }
-  ArchiveWait& archive_wait() { return *archive_wait_; }
 
   Result<std::vector<PartitionDescription>> DescribePartitions() const;
   Result<ClusterDescription> DescribeCluster() const;
@@ -132,11 +100,9 @@ class Node::Impl {
   Result<ClusterDescription> SummarizeCluster(std::size_t listed) const;
 
  private:
-  Status MakeFork(const ForkOptions& options);
-  Status RevealOrRemove(std::shared_ptr<Repository> repository, const Status& filled);
-  Status TakeLead(Repository& repository);
-  void LookFor(const std::string& name, Callback<Status> then);
-  void FindKnown(const std::string& name, const Status& current, FindDone done);
+  friend class Node;
+
+  void MakeParts();
   Status OpenDisks();
   Status OpenStore();
   Result<OpenedStore> OpenRocksDb();
@@ -261,6 +227,12 @@ class Node::Impl {
   LfsInventory lfs_inventory_{env_.files, [this](PartitionId partition, const Error& why) {
                                 scrubber_->AddSuspect(records_->StoredAs(partition), why);
                               }};
+
+  // MakeParts() makes what callers get from Node.
+  std::unique_ptr<Metadata> metadata_;
+  std::unique_ptr<Membership> membership_;
+  std::unique_ptr<Maintenance> maintenance_;
+  std::unique_ptr<RepositoryManager> manager_;
 };
 
 }  // namespace quorate::cluster

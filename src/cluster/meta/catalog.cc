@@ -428,6 +428,17 @@ std::optional<CatalogRecord> Catalog::Find(PartitionId partition) const {
   return found == names_.end() ? std::nullopt : std::optional(records_.at(found->second));
 }
 
+bool Catalog::Knows(const std::string& name) const {
+  const std::optional<CatalogRecord> record = Find(Resolve(name).value_or(PartitionId{}));
+  return record && record->state != CatalogRecord::State::kDeleting &&
+         !record->is_unfinished_fork();
+}
+
+std::optional<std::string> Catalog::FindOrigin(const std::string& fork) const {
+  const std::optional<CatalogRecord> record = Find(Resolve(fork).value_or(PartitionId{}));
+  return record ? FindName(record->identity.forked_from) : std::nullopt;
+}
+
 std::optional<std::string> Catalog::FindName(PartitionId partition) const {
   const MutexLock lock(mutex_);
   const auto found = names_.find(partition);

@@ -111,6 +111,10 @@ class Catalog {
   std::optional<std::string> FindName(PartitionId partition) const;
   // Returns true from the beginning of a deletion, and for a partition that has no record.
   bool IsDeleted(PartitionId partition) const;
+  // Returns whether clients can find a repository under this present or former name.
+  bool Knows(const std::string& name) const;
+  // Returns the name of the repository from which `fork` was forked, if that still exists.
+  std::optional<std::string> FindOrigin(const std::string& fork) const;
   // In the order of names.
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
   // Returns at most `count` partitions in the order of ids, which a rename does not disturb.
@@ -123,7 +127,7 @@ class Catalog {
     return changes_.ListAfter(lsn.value);
   }
   // At most `count` of its origins, its forks and their relatives, the closest first. Those with forks may have been deleted.
-  std::vector<PartitionId> ListFamily(PartitionId partition, std::size_t count) const;
+  std::vector<PartitionId> ListFamily(PartitionId partition, std::size_t count = SIZE_MAX) const;
   // The first origin of its family, which may have been deleted. Itself if it is no fork.
   PartitionId FindFirstOrigin(PartitionId partition) const;
   // Those that are not kReady.

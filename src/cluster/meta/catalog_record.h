@@ -33,6 +33,10 @@ struct CatalogRecord {
   std::uint64_t renames = 0;
 
   bool is_unfinished_fork() const { return origin != PartitionId{}; }
+  // Another node may have acknowledged such a creation, also through this one. A group never undoes it.
+  bool is_created_by_group() const {
+    return state == State::kCreating && !is_unfinished_fork() && first_members.size() > 1;
+  }
 
   std::string Encode() const;
   // kCorruption: Encode() cannot have written the bytes, or the format is newer.

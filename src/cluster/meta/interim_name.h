@@ -1,4 +1,4 @@
-// The name under which Node::ChangeFormat() prepares the successor of a repository (docs/decisions/0088).
+// The name under which RepositoryManager::ChangeFormat() prepares the successor of a repository (docs/decisions/0088).
 #pragma once
 
 #include <cstddef>

@@ -36,7 +36,7 @@ class OtherSpellingsTest : public testing::Test {
   }
   std::future<World::Found> CreateUnique(const std::string& name) {
     auto [done, result] = World::Promise<World::Found>();
-    world_.node->CreateRepository({.name = name, .refuses_other_case = true}, std::move(done));
+    world_.node->repositories().Create({.name = name, .refuses_other_case = true}, std::move(done));
     return std::move(result);
   }
 

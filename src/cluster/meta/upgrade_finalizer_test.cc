@@ -98,8 +98,8 @@ class UpgradeFinalizerTest : public ClusterTest {
 };
 
 TEST_F(UpgradeFinalizerTest, ANewClusterBeginsAtTheNewestVersion) {
-  EXPECT_EQ(Start(0).node->version_in_use(), kNewest);
-  EXPECT_EQ(Start(1).node->version_in_use(), kNewest);
+  EXPECT_EQ(Start(0).node->version().in_use(), kNewest);
+  EXPECT_EQ(Start(1).node->version().in_use(), kNewest);
   EXPECT_EQ(VersionFile(*nodes_[0]), "quorate data 10\n");
   EXPECT_EQ(VersionFile(*nodes_[1]), "quorate data 10\n");
   EXPECT_FALSE(nodes_[1]->node->admin().DescribeCluster()->finalization);
@@ -108,7 +108,7 @@ TEST_F(UpgradeFinalizerTest, ANewClusterBeginsAtTheNewestVersion) {
 TEST_F(UpgradeFinalizerTest, ASingleNodeCanGoBackUntilItIsFinalized) {
   World& node = StartFormerAlone();
   RestartAlone(node);
-  EXPECT_EQ(node.node->version_in_use(), kFormer);
+  EXPECT_EQ(node.node->version().in_use(), kFormer);
   EXPECT_EQ(VersionFile(node), "quorate data 9\n");
   EXPECT_EQ(FinalizeAt(node).to, kNewest);
   EXPECT_THAT(FinalizeAt(node).waiting,
@@ -146,7 +146,7 @@ TEST_F(UpgradeFinalizerTest, ASingleNodeWaitsAcrossRestartsAndAnewAfterGoingBack
   EXPECT_EQ(days_left(), 3) << "a wrong clock";
 
   PassTo(std::chrono::days(34));
-  EXPECT_TRUE(Eventually([&] { return node.node->version_in_use() == kNewest; }));
+  EXPECT_TRUE(Eventually([&] { return node.node->version().in_use() == kNewest; }));
 }
 
 TEST_F(UpgradeFinalizerTest,
@@ -164,17 +164,17 @@ TEST_F(UpgradeFinalizerTest, AnOldClusterRisesToTheOldestVersionWithOneNodeDown)
   StopWithVersion(2);
   World& first = *nodes_[0];
   Restart(first, kNewest);
-  EXPECT_EQ(first.node->version_in_use(), kOldestVersion);
+  EXPECT_EQ(first.node->version().in_use(), kOldestVersion);
   EXPECT_EQ(StoredVersion(first), 2U);
-  EXPECT_FALSE(first.node->CheckReady());
+  EXPECT_FALSE(first.node->membership().CheckReady());
 
   Restart(*nodes_[1], kNewest);
-  EXPECT_TRUE(Eventually([&] { return first.node->CheckReady().has_value(); }));
+  EXPECT_TRUE(Eventually([&] { return first.node->membership().CheckReady().has_value(); }));
   EXPECT_EQ(StoredVersion(first), kOldestVersion);
   EXPECT_TRUE(Eventually([&] { return Write(first, "tool", "k", "2").has_value(); }));
 
   Restart(*nodes_[2], kNewest);
-  EXPECT_TRUE(Eventually([&] { return nodes_[2]->node->CheckReady().has_value(); }));
+  EXPECT_TRUE(Eventually([&] { return nodes_[2]->node->membership().CheckReady().has_value(); }));
   EXPECT_EQ(Read(*nodes_[2], "tool", "k"), "2");
   EXPECT_EQ(StoredVersion(*nodes_[2]), kOldestVersion);
 }
@@ -183,7 +183,7 @@ TEST_F(UpgradeFinalizerTest, ANodeThatJoinsKeepsTheVersionOfItsCluster) {
   StartFormerAlone();
   configure_ = [](NodeOptions&) {};
   World& joined = Start(1);
-  EXPECT_EQ(joined.node->version_in_use(), kFormer);
+  EXPECT_EQ(joined.node->version().in_use(), kFormer);
   EXPECT_EQ(VersionFile(joined), "quorate data 9\n");
   EXPECT_TRUE(Eventually([&] { return FinalizeSays(joined, "node 1 runs an earlier release"); }));
 }
@@ -209,10 +209,10 @@ TEST_F(UpgradeFinalizerTest, ANodeThatIsDownOrWentBackHoldsTheRiseBack) {
   UpgradeAll();
   EXPECT_GT(std::chrono::microseconds(FinalizeAt(*nodes_[2]).time.value()) - first.clock.WallUnix(),
             std::chrono::days(2));
-  EXPECT_EQ(first.node->version_in_use(), kFormer);
+  EXPECT_EQ(first.node->version().in_use(), kFormer);
   PassTo(std::chrono::days(8));
   for (const auto& node : nodes_) {
-    EXPECT_TRUE(Eventually([&] { return node->node->version_in_use() == kNewest; }));
+    EXPECT_TRUE(Eventually([&] { return node->node->version().in_use() == kNewest; }));
   }
 }
 
@@ -224,7 +224,7 @@ TEST_F(UpgradeFinalizerTest, ARemovedNodeHoldsNothingBack) {
   ASSERT_TRUE(
       Eventually([&] { return nodes_[0]->node->admin().RemoveNode(NodeId{3}).has_value(); }));
   EXPECT_TRUE(Eventually([&] { return nodes_[0]->node->admin().Finalize().has_value(); }));
-  EXPECT_TRUE(Eventually([&] { return nodes_[1]->node->version_in_use() == kNewest; }));
+  EXPECT_TRUE(Eventually([&] { return nodes_[1]->node->version().in_use() == kNewest; }));
 }
 
 }  // namespace

@@ -35,7 +35,7 @@ class GroupDeletion {
 
   void Register(RpcServer& rpc);
 
-  // As Node::DeleteRepository(). `name` is for the messages.
+  // As RepositoryManager::Delete(). `name` is for the messages.
   void Delete(std::string name, PartitionId partition, WithoutMajority without_majority,
               Callback<Status> done);
 

@@ -50,7 +50,7 @@ inline Error Stopping() {
   return Error(Code::kUnavailable, "the node is stopping");
 }
 
-// Marks errors that Node::FindRepository() turns into NoLocalReplica.
+// Marks errors that RepositoryManager::Find() turns into NoLocalReplica.
 class NoReplica final : public ErrorDetail {};
 
 inline Error NoReplicaHere() {

@@ -70,9 +70,9 @@ class ReplicaLocator {
   FindDone Wrap(const std::string& name, FindDone done);
   // DiskStallDetector::Check(), but Ok unless another node has better disks.
   Status CheckStall() const;
-  // Node::CheckMayLead()
+  // Membership::CheckMayLead()
   Status CheckMayLead(const std::string& name);
-  // Node::ReferElsewhere(), Node::CheckDisksServe() and Node::RedeemTicket().
+  // Membership::ReferElsewhere(), Membership::CheckDisksServe() and Membership::RedeemTicket().
   Error Elsewhere(Error reason, const std::string& name, NodeId first = {});
   Status CheckDisks(bool creates, const std::string& name);
   std::optional<ReferredClient> Redeem(std::string_view ticket);

@@ -96,7 +96,7 @@ class Repositories {
   // Deletes what has this name at this call. A former name is not enough.
   void Delete(const std::string& name, Callback<Status> done);
   void Delete(PartitionId id, Callback<Status> done);
-  // As Node::ReleaseUnchanged().
+  // As RepositoryManager::ReleaseUnchanged().
   void ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done);
 
   // Opens the replica of a repository that this node has, also one whose creation is not finished.
@@ -133,9 +133,9 @@ class Repositories {
 
   // Returns the partitions of the repositories that are open and serve.
   std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
-  // As Node::ClosedSince().
+  // As RepositoryManager::ClosedSince().
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor, Closings which) const;
-  // As Node::ReadStored().
+  // As RepositoryManager::ReadStored().
   Result<StoredRepository> ReadStored(PartitionId id) const;
   // Open or not. Blocks on the store.
   bool HasReplica(PartitionId partition) const;

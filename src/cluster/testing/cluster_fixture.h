@@ -95,8 +95,8 @@ class ClusterTest : public ::testing::Test {
     EXPECT_TRUE(Write(*nodes_[0], name, "k", "1"));
     EXPECT_EQ(Read(*nodes_[2], name, "k"), "1");
     EXPECT_TRUE(Eventually(
-        [&] { return nodes_[2]->node->DescribePartitions()->front().voters.size() == 3; }));
-    return nodes_[2]->node->ListRepositories()->front().partition;
+        [&] { return nodes_[2]->node->admin().DescribePartitions()->front().voters.size() == 3; }));
+    return nodes_[2]->node->repositories().List()->front().partition;
   }
 
   PartitionId ReplicateAndCloseLast(const std::string& name) {
@@ -117,7 +117,7 @@ class ClusterTest : public ::testing::Test {
   }
 
   static std::size_t VotersOf(World& node, const std::string& name) {
-    const auto partitions = node.node->DescribePartitions();
+    const auto partitions = node.node->admin().DescribePartitions();
     for (const PartitionDescription& partition : *partitions) {
       if (partition.repositories == std::vector{name}) {
         return partition.voters.size();

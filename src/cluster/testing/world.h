@@ -87,25 +87,25 @@ class World {
   }
   void CountRunningTime() {
     if (node != nullptr) {
-      static_cast<void>(node->running_time().Poll());
+      static_cast<void>(node->metadata().running_time.Poll());
     }
   }
 
   Found Create(const std::string& name) { return CreateLater(name).get(); }
   Found Find(const std::string& name) {
     auto [done, result] = Promise<Found>();
-    node->FindRepository(name, std::move(done));
+    node->repositories().Find(name, std::move(done));
     return result.get();
   }
   Status Delete(const std::string& name) {
     auto [done, result] = Promise<Status>();
-    node->DeleteRepository(name, std::move(done));
+    node->repositories().Delete(name, std::move(done));
     return result.get();
   }
   // Without what the server does for webhooks, and without telling the other nodes.
   Status Rename(PartitionId partition, const std::string& to, bool reuses_name = false) {
-    return node->ChangeAccess("test").Run([&](txn::Transaction& transaction) -> Status {
-      const std::string from = node->FindName(partition).value_or("");
+    return node->metadata().ChangeAccess("test").Run([&](txn::Transaction& transaction) -> Status {
+      const std::string from = node->catalog().FindName(partition).value_or("");
       QUORATE_TRY(StageNewName(transaction, partition, from, to));
       return access::StageRenaming(transaction,
                                    {.from = from, .to = to, .reuses_name = reuses_name});
@@ -115,7 +115,7 @@ class World {
     auto [done, result] = Promise<Found>();
     CreateRepositoryOptions create;
     create.name = name;
-    node->CreateRepository(std::move(create), std::move(done));
+    node->repositories().Create(std::move(create), std::move(done));
     return std::move(result);
   }
 

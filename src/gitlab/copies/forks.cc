@@ -36,7 +36,7 @@ Result<bool> ShareOrigin(Context& context, const std::string& name,
                                      .removes_inherited_objects = true,
                                      .cancelled = context.worker().cancelled()};
   const Status forked = context.worker().Command([&]() -> Status {
-    QUORATE_TRY(context.node().RemoveUnfinished(name));
+    QUORATE_TRY(context.node().repositories().RemoveUnfinished(name));
     return service::Fork(request.backend.services, request.caller, *found, name, choices);
   });
   // The objects to remove may be too many for one entry.

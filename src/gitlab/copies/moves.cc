@@ -115,7 +115,7 @@ class MoveIn {
     const cluster::CreateRepositoryOptions options{.name = call_.name,
                                                    .format = QUORATE_TRY(source.Format())};
     return context_.worker().Command([&]() -> Result<service::RepositoryHandle> {
-      QUORATE_TRY(context_.node().RemoveUnfinished(options.name));
+      QUORATE_TRY(context_.node().repositories().RemoveUnfinished(options.name));
       return service::CreateRepository(call_.backend.services, call_.caller, options);
     });
   }

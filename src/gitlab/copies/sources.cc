@@ -83,7 +83,7 @@ Result<service::RepositoryHandle> RequireReplica(Context& context, const std::st
 
 Result<bool> IsKnownRepository(Context& context, const std::string& name) {
   QUORATE_TRY(context.worker().CurrentSnapshot(context.node().meta()));
-  return context.node().KnowsRepository(name);
+  return context.node().catalog().Knows(name);
 }
 
 }  // namespace quorate::gitlab

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/scrubbing/replica_checks.h"
 #include "gitlab/copies/pools.h"
 #include "gitlab/handlers/messages.h"
 #include "gitlab/housekeeping/fsck_answer.h"
@@ -26,7 +27,7 @@ constexpr std::uint64_t kKibibyte = 1024;
 Status RepositoryExists(Context& context, const gitaly::RepositoryExistsRequest& /*request*/) {
   QUORATE_TRY(context.worker().CurrentSnapshot(context.node().meta()));
   gitaly::RepositoryExistsResponse response;
-  response.set_exists(context.node().KnowsRepository(context.request().name));
+  response.set_exists(context.node().catalog().Knows(context.request().name));
   return context.Send(response);
 }
 
@@ -42,7 +43,7 @@ Status CreateRepository(Context& context, const gitaly::CreateRepositoryRequest&
     options.default_branch = "refs/heads/" + request.default_branch();
   }
   const auto created = context.worker().Command([&]() -> Result<service::RepositoryHandle> {
-    QUORATE_TRY(context.node().RemoveUnfinished(options.name));
+    QUORATE_TRY(context.node().repositories().RemoveUnfinished(options.name));
     return service::CreateRepository(context.worker().services(), context.request().caller,
                                      options);
   });
@@ -141,9 +142,9 @@ Result<cluster::CheckReport> Check(Context& context) {
   cluster::Repository& repository = *context.request().repository;
   return service::RunLongJob(worker, [&] {
     Result<cluster::CheckReport> report =
-        context.node().Check(repository, {.cancelled = worker.cancelled()});
+        context.node().replica_checks().Run(repository, {.cancelled = worker.cancelled()});
     if (report && report->replace_here) {
-      context.node().ReplaceReplica(repository);
+      context.node().replica_checks().GiveUp(repository);
     }
     return report;
   });

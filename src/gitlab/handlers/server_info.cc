@@ -59,9 +59,9 @@ Status ServerInfo(Context& context, const gitaly::ServerInfoRequest& /*request*/
     item.set_storage_name(storage);
     item.set_filesystem_id(*id);
     item.set_fs_type("quorate");
-    item.set_readable(node.CheckContact().has_value());
-    item.set_writeable(item.readable() && node.CheckWritable());
-    item.set_replication_factor(static_cast<std::uint32_t>(node.CountReplicasKept()));
+    item.set_readable(node.membership().CheckContact().has_value());
+    item.set_writeable(item.readable() && node.repositories().CheckWritable());
+    item.set_replication_factor(static_cast<std::uint32_t>(node.membership().CountReplicasKept()));
   }
   return context.Send(response);
 }

@@ -21,8 +21,8 @@ Status Repack(Context& context, std::optional<std::chrono::microseconds> grace) 
   cluster::Repository& repository = *context.request().repository;
   return service::RunLongJob(worker, [&]() -> Status {
     if (grace) {
-      QUORATE_TRY(
-          context.node().Prune(repository, {.grace = *grace, .cancelled = worker.cancelled()}));
+      QUORATE_TRY(context.node().maintenance().Prune(
+          repository, {.grace = *grace, .cancelled = worker.cancelled()}));
       QUORATE_TRY(repository.transactions().SyncObjects());
     }
     QUORATE_TRY(
@@ -39,7 +39,7 @@ Status OptimizeRepository(Context& context, const gitaly::OptimizeRepositoryRequ
       QUORATE_TRY(Repack(context, std::nullopt));
       break;
     case Question::STRATEGY_EAGER:
-      QUORATE_TRY(Repack(context, context.node().prune_grace()));
+      QUORATE_TRY(Repack(context, context.node().maintenance().prune_grace()));
       break;
     case Question::STRATEGY_OFFLOADING:
     case Question::STRATEGY_REHYDRATION:
@@ -80,7 +80,7 @@ Status RepositoryReplicas(Context& context, const gitaly::RepositoryReplicasRequ
   }
   const NodeId leader = is_alone ? context.node().id() : cluster::NodeOf(members.leader);
   std::vector<NodeId> nodes = cluster::NodesBut(leader, members.voters, members.learners);
-  for (const cluster::NodeDescription& node : context.node().DescribeNodes()) {
+  for (const cluster::NodeDescription& node : context.node().membership().DescribeNodes()) {
     if (node.read_replica) {  // It is none of the required copies, and may be away.
       std::erase(nodes, node.id);
     }

@@ -281,7 +281,7 @@ Result<Json> AddKey(Request& request) {
   const std::string key = QUORATE_TRY(json.RequiredText("key"));
   QUORATE_TRY(AboutField("key", access::ParsePublicKey(key)));
   // A node of 0.4.0 would ignore the expiry.
-  const bool may_expire = request.node().version_in_use() >= cluster::kVersionOfSuspensions;
+  const bool may_expire = request.node().version().in_use() >= cluster::kVersionOfSuspensions;
   std::int64_t expires = 0;
   const auto make = [&](AccessChanges& changes) {
     expires = may_expire ? std::min(changes.ExpiryOf(0), access::kExpiryMax) : 0;

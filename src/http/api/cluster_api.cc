@@ -136,7 +136,7 @@ Json DescribePartitions(const std::vector<cluster::PartitionDescription>& partit
 
 Result<Json> DescribePageOfPartitions(const cluster::Node& node, const PageQuery& query) {
   const cluster::PartitionPage page =
-      QUORATE_TRY(node.DescribePartitionsAfter(query.after, query.limit));
+      QUORATE_TRY(node.admin().DescribePartitionsAfter(query.after, query.limit));
   return Json{{"partitions", DescribePartitions(page.partitions)},
               {"next", page.next ? Json(page.next->value) : Json()}};
 }
@@ -254,8 +254,9 @@ Result<Json> ShowCluster(Request& request) {
   if (page) {
     return DescribePageOfPartitions(node, *page);
   }
-  cluster::ClusterDescription cluster = QUORATE_TRY(
-      is_summary ? node.SummarizeCluster(kListedInSummary) : node.admin().DescribeCluster());
+  cluster::ClusterDescription cluster =
+      QUORATE_TRY(is_summary ? node.admin().SummarizeCluster(kListedInSummary)
+                             : node.admin().DescribeCluster());
   const Frontend& frontend = request.frontend;
   AddOwnAddresses(frontend, cluster);
   const Result<archive::TrialSummary> trials =

@@ -14,7 +14,7 @@ namespace {
 // For the pool that a load balancer uses when no node is ready.
 bool OffersStaleReads(const Request& request) {
   return FindQueryValue(request.query, "stale") == "true" &&
-         request.node().FindStaleAge(request.node().meta());
+         request.node().membership().FindStaleAge(request.node().meta());
 }
 
 // A mistyped value must not let an orchestrator stop the next node.

@@ -105,7 +105,7 @@ Result<Json> ListMirrors(Request& request) {
   if (!access::IsPrefix(scope)) {
     QUORATE_TRY(service::Authorize(request.node().access(), request.context,
                                    service::Action::kConfigure, scope));
-    if (!request.node().KnowsRepository(scope)) {
+    if (!request.node().catalog().Knows(scope)) {
       return Error(Code::kNotFound, "there is no repository " + scope);
     }
   }

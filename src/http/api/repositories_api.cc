@@ -11,6 +11,7 @@
 #include "access/renaming.h"
 #include "base/field_error.h"
 #include "cluster/disk/replica_size.h"
+#include "git/repository_name.h"
 #include "http/api/storage_api.h"
 #include "http/common/json_request.h"
 #include "service/commands/fork.h"
@@ -37,8 +38,9 @@ Json RepositoryJson(const std::string& name, PartitionId partition, git::ObjectF
 Json ListPageOfRepositories(const Request& request, const PageQuery& page) {
   constexpr std::size_t kListedAtOnce = 1000;
   Json list = Json::array();
-  for (auto some = request.node().ListRepositoriesAfter(page.after, kListedAtOnce); !some.empty();
-       some = request.node().ListRepositoriesAfter(some.back().partition, kListedAtOnce)) {
+  for (auto some = request.node().repositories().ListAfter(page.after, kListedAtOnce);
+       !some.empty();
+       some = request.node().repositories().ListAfter(some.back().partition, kListedAtOnce)) {
     for (const cluster::RepositoryDescription& one : some) {
       if (request.Allows(service::Action::kRead, one.name)) {
         list.push_back(RepositoryJson(one.name, one.partition, one.format));
@@ -53,7 +55,7 @@ Json ListPageOfRepositories(const Request& request, const PageQuery& page) {
 
 Result<std::string> RepositoryNameIn(const JsonRequest& json) {
   std::string name = QUORATE_TRY(json.RequiredText("name"));
-  QUORATE_TRY(AboutField("name", cluster::Node::CheckRepositoryName(name)));
+  QUORATE_TRY(AboutField("name", git::CheckRepositoryName(name)));
   return name;
 }
 
@@ -64,13 +66,14 @@ Result<T> AboutName(Result<T> result) {
 }
 
 Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
-  if (replicas == 1 || (replicas > 1 && std::cmp_less_equal(replicas, node.CountReplicasKept()))) {
+  if (replicas == 1 ||
+      (replicas > 1 && std::cmp_less_equal(replicas, node.membership().CountReplicasKept()))) {
     return Ok();
   }
   return Error(
       Code::kInvalidArgument,
       fmt::format("{} replicas: the cluster decides, and keeps {}. See `quorate cluster replicas`",
-                  replicas, node.CountReplicasKept()));
+                  replicas, node.membership().CountReplicasKept()));
 }
 
 Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request,
@@ -86,8 +89,7 @@ Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request,
   options.reuses_name = QUORATE_TRY(json.Flag("reuse_name")).value_or(false);
   if (const auto branch = QUORATE_TRY(json.Text("default_branch"))) {
     options.default_branch = service::FullBranchName(*branch);
-    QUORATE_TRY(
-        AboutField("default_branch", cluster::Node::CheckDefaultBranch(options.default_branch)));
+    QUORATE_TRY(AboutField("default_branch", cluster::CheckDefaultBranch(options.default_branch)));
   }
   return options;
 }
@@ -139,7 +141,7 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
       QUORATE_TRY(view.snapshot.FindConfig(view.info.id, "gitweb.description"));
   json["description"] = description.empty() ? "" : description.back();
   json["may_configure"] = request.Allows(service::Action::kConfigure, repository.name());
-  if (const auto origin = request.node().FindOrigin(repository.name());
+  if (const auto origin = request.node().catalog().FindOrigin(repository.name());
       origin && request.Allows(service::Action::kRead, *origin)) {
     json["forked_from"] = *origin;
   }
@@ -162,7 +164,7 @@ Result<Json> Describe(const Request& request, const service::RepositoryView& vie
   if (request.Allows(service::Action::kManageCluster, "")) {
     const cluster::ReplicaSize size = QUORATE_TRY(cluster::MeasureReplica(
         request.services.deps.files, repository.objects().objects_directory(), view.snapshot,
-        /*may_share=*/!request.node().ListFamily(repository.partition()).empty()));
+        /*may_share=*/!request.node().catalog().ListFamily(repository.partition()).empty()));
     json["storage"]["shared_bytes"] = size.shared;
   }
   return json;
@@ -198,7 +200,8 @@ Result<Json> ListRepositories(Request& request) {
     return ListPageOfRepositories(request, *page);
   }
   Json list = Json::array();
-  for (const cluster::RepositoryDescription& one : QUORATE_TRY(request.node().ListRepositories())) {
+  for (const cluster::RepositoryDescription& one :
+       QUORATE_TRY(request.node().repositories().List())) {
     if (request.Allows(service::Action::kRead, one.name)) {
       list.push_back(RepositoryJson(one.name, one.partition, one.format));
     }

@@ -16,6 +16,7 @@
 #include "base/codes.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/common/versions.h"
+#include "cluster/scrubbing/replica_checks.h"
 #include "http/api/purge_api.h"
 #include "http/common/json_request.h"
 #include "service/commands/archive_commands.h"
@@ -93,7 +94,7 @@ Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& nam
                    const JobHandle& job) {
   const service::Services& services = request.services;
   cluster::Repository& repository = *request.repository;
-  const bool remembers = request.node().version_in_use() >= cluster::kVersionOfPurgedIds;
+  const bool remembers = request.node().version().in_use() >= cluster::kVersionOfPurgedIds;
   const auto [report, ids] =
       QUORATE_TRY(service::Purge(services, repository, named, job.cancelled, job.on_step));
   if (!report.removed.still_reached.empty()) {
@@ -192,11 +193,11 @@ struct GcOptions {
 Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const GcOptions& options,
                     const JobHandle& job) {
   const Result<cluster::PruneReport> removed =
-      node.Prune(repository, {.grace = options.grace,
-                              .cancelled = job.cancelled,
-                              .on_step = job.on_step,
-                              .without_archive = options.without_archive,
-                              .lfs_without_pointers = options.lfs_without_pointers});
+      node.maintenance().Prune(repository, {.grace = options.grace,
+                                            .cancelled = job.cancelled,
+                                            .on_step = job.on_step,
+                                            .without_archive = options.without_archive,
+                                            .lfs_without_pointers = options.lfs_without_pointers});
   if (!removed && removed.error().code() == Code::kOutcomeUnknown) {
     return removed.error();
   }
@@ -205,12 +206,12 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
   }
   QUORATE_TRY(repository.transactions().SyncObjects());
   std::vector<NodeId> missed;
-  Result<objects::RepackReport> joined = node.Repack(repository,
-                                                     {.everything = true,
-                                                      .unshares = options.unshares,
-                                                      .cancelled = job.cancelled,
-                                                      .on_step = job.on_step},
-                                                     missed);
+  Result<objects::RepackReport> joined = node.maintenance().Repack(repository,
+                                                                   {.everything = true,
+                                                                    .unshares = options.unshares,
+                                                                    .cancelled = job.cancelled,
+                                                                    .on_step = job.on_step},
+                                                                   missed);
   if (!joined && removed && removed->lfs_files > 0) {  // Their space is free all the same.
     return std::move(joined).error().Wrap(fmt::format(
         "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
@@ -242,7 +243,7 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
 
 Result<cluster::CheckReport> CheckAndLog(const service::Services& services,
                                          cluster::Repository& repository, const JobHandle& job) {
-  cluster::CheckReport report = QUORATE_TRY(services.deps.node.Check(
+  cluster::CheckReport report = QUORATE_TRY(services.deps.node.replica_checks().Run(
       repository,
       {.cancelled = job.cancelled, .on_step = job.on_step, .lists_lost_lfs_files = true}));
   for (const cluster::CheckedReplica& replica : report.replicas) {
@@ -331,7 +332,7 @@ Result<Job> JoinPacks(Request& request) {
   constexpr std::uint64_t kSecondsMax = std::numeric_limits<std::uint32_t>::max();
   const auto json = QUORATE_TRY(JsonRequest::Parse(
       request.body, {"prune_seconds", "without_archive", "unshare", "lfs_without_pointers"}));
-  GcOptions options{.grace = request.node().prune_grace()};
+  GcOptions options{.grace = request.node().maintenance().prune_grace()};
   options.without_archive = QUORATE_TRY(json.Flag("without_archive")).value_or(false);
   options.unshares = QUORATE_TRY(json.Flag("unshare")).value_or(false);
   options.lfs_without_pointers = QUORATE_TRY(json.Flag("lfs_without_pointers")).value_or(false);
@@ -359,7 +360,7 @@ Result<Job> CheckObjects(Request& request) {
   // After the answer, because the job would end with the replica.
   const auto afterwards = [&request, replace] {
     if (*replace) {
-      request.node().ReplaceReplica(*request.repository);
+      request.node().replica_checks().GiveUp(*request.repository);
     }
   };
   return Job{

@@ -174,7 +174,8 @@ Result<Json> PostRedelivery(Request& request) {
                                           repository, static_cast<std::uint64_t>(from));
   // The ticket for a repository counts only if the URL names that. So the request tries the nodes in turn.
   if (!moved && cluster::NoLocalReplicaOf(moved.error()) != nullptr && request.name != repository) {
-    return request.node().ReferElsewhere(Error(Code::kUnavailable, moved.error().message()), "");
+    return request.node().membership().ReferElsewhere(
+        Error(Code::kUnavailable, moved.error().message()), "");
   }
   QUORATE_TRY(moved);
   return Json{{"webhook", request.arguments[0]}, {"repository", repository}};

@@ -137,7 +137,7 @@ Awaitable<bool> JsonWrite::Read() {
 Awaitable<bool> JsonWrite::PassToLeader() {
   --relays_left_;
   const std::unique_ptr<const cluster::NoLocalReplica> leader =
-      request_.node().FindOtherLeader(*request_.repository);
+      request_.node().membership().FindOtherLeader(*request_.repository);
   if (leader == nullptr) {
     co_return false;
   }

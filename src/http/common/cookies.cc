@@ -36,8 +36,8 @@ std::map<std::string, std::string> CookiesWithPrefix(std::string_view header,
 }  // namespace
 
 Cookies::Cookies(const Frontend& frontend, const RequestHead& head)
-    : prefix_(
-          fmt::format("quorate-{:.8}-", Sha256(frontend.services.deps.node.cluster_id()).ToHex())),
+    : prefix_(fmt::format("quorate-{:.8}-",
+                          Sha256(frontend.services.deps.node.metadata().cluster_id).ToHex())),
       is_secure_(UsesHttps(frontend.options, head)),
       values_(CookiesWithPrefix(head.Find("Cookie"), std::string(kHostCookie) + prefix_)) {
   if (!is_secure_) {

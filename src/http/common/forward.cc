@@ -104,8 +104,9 @@ class Forwarding final : public service::Forwarder {
   bool to_leader_ = false;
 
   std::vector<Header> added_;
-  const bool is_unconfirmed_ = !services_.deps.node.access().CheckCurrent() &&
-                               services_.deps.node.FindStaleAge(services_.deps.node.meta());
+  const bool is_unconfirmed_ =
+      !services_.deps.node.access().CheckCurrent() &&
+      services_.deps.node.membership().FindStaleAge(services_.deps.node.meta());
   std::string id_;  // Of the push, for all attempts.
 };
 
@@ -230,12 +231,12 @@ Awaitable<void> Forwarding::WatchLife(NodeId node, Watch& watch) {
     watch.tick.expires_after(kWatchTick);
     co_await watch.tick.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
     const bool serves = elsewhere().IsAlive(node);
-    const bool is_heard = serves || services_.deps.node.NextHop(node) == node;
+    const bool is_heard = serves || services_.deps.node.membership().NextHop(node) == node;
     if (!serves && is_heard && IsRepeatable()) {
       break;  // Its disk hangs. A request that cannot be repeated waits, because the disk may return.
     }
     missed = is_heard ? 0 : missed + 1;
-    if (services_.deps.node.FindMembership() == cluster::Node::Membership::kRemoved) {
+    if (services_.deps.node.membership().FindState() == cluster::Membership::State::kRemoved) {
       missed_max = service::kRelayAfterRemovalMax / kWatchTick;
     }
   }

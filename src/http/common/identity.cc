@@ -80,7 +80,8 @@ Awaitable<std::optional<cluster::ReferredClient>> RedeemTicketOf(const service::
                                                                  Exchange& exchange,
                                                                  const std::string& repository) {
   const std::string_view ticket = exchange.head().Find(kForwardedHeader);
-  std::optional<cluster::ReferredClient> client = services.deps.node.RedeemTicket(ticket);
+  std::optional<cluster::ReferredClient> client =
+      services.deps.node.membership().RedeemTicket(ticket);
   if (client && client->signed_for == PartitionId{}) {
     co_return client;
   }
@@ -113,7 +114,7 @@ Awaitable<Result<service::RequestContext>> IdentifyForwarded(const Frontend& fro
       co_await RedeemTicketOf(frontend.services, exchange, repository);
   cluster::Node& node = frontend.services.deps.node;
   if (client && !exchange.head().Find(kUnconfirmedHeader).empty() &&
-      !node.FindStaleAge(node.meta())) {
+      !node.membership().FindStaleAge(node.meta())) {
     co_return Error(Code::kUnavailable,
                     "a node without a majority has checked the credential; try again");
   }

@@ -98,7 +98,7 @@ TEST_F(TlsTest, ANewCertificateIsUsedWithoutARestart) {
 }
 
 TEST_F(TlsTest, RootNeedsNoTokenOnTheSocket) {
-  ASSERT_TRUE(world_.node->ChangeAccess("test").CreateUser(
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").CreateUser(
       {.name = "ann", .administrator = true, .token = "laptop"}));
   asio::io_context context;
   asio::local::stream_protocol::socket socket(context);

@@ -172,7 +172,7 @@ Status PinMoves(const std::string& data, const RepeatedMoves& moves, cluster::No
   if (lines == pinned) {
     return Ok();
   }
-  if (!QUORATE_TRY(node.ListRepositories()).empty()) {
+  if (!QUORATE_TRY(node.repositories().List()).empty()) {
     return Error(
         Code::kAlreadyExists,
         fmt::format(

@@ -61,7 +61,7 @@ Status FirstAdministrator::Poll() {
 Status FirstAdministrator::Create() {
   const std::string token = QUORATE_TRY(ReadAdminToken(config_, files_));
   const bool is_new = QUORATE_TRY(
-      node_.ChangeAccess("quorate").CreateFirstAdministrator(config_.admin_user, token));
+      node_.metadata().ChangeAccess("quorate").CreateFirstAdministrator(config_.admin_user, token));
   if (is_new) {
     logger_.Info("first administrator created", {{"user", config_.admin_user}});
   }

@@ -8,6 +8,7 @@
 #include <fstream>
 #include <utility>
 
+#include "cluster/cluster_admin.h"
 #include "health/checks.h"
 #include "server/process/version.h"
 
@@ -48,8 +49,9 @@ void ScrapeMetrics::Update(const cluster::Node& node, archive::TrialIndex& trial
   const MutexLock lock(mutex_);
   Set("quorate_ready", "1 if /readyz answers 200.", ready ? 1 : 0);
   Set("quorate_leaving", "1 while this node hands over its replicas to leave the cluster.",
-      node.FindMembership() == cluster::Node::Membership::kLeaves ? 1 : 0);
-  Set("quorate_read_replica", "1 if this node is a read replica.", node.is_read_replica() ? 1 : 0);
+      node.membership().FindState() == cluster::Membership::State::kLeaves ? 1 : 0);
+  Set("quorate_read_replica", "1 if this node is a read replica.",
+      node.membership().is_read_replica() ? 1 : 0);
   UpdateProcess();
   UpdatePeers(node);
   // Each open or irregular replica costs a read of the store. With very many, that takes 2 % of the time at most.
@@ -57,7 +59,7 @@ void ScrapeMetrics::Update(const cluster::Node& node, archive::TrialIndex& trial
   constexpr int kPauseFactor = 50;
   const std::chrono::nanoseconds begun = clock_.Monotonic();
   if (begun >= groups_due_) {
-    const cluster::ClusterDescription cluster = node.SummarizeLocally();
+    const cluster::ClusterDescription cluster = node.admin().SummarizeLocally();
     UpdateGroups(cluster);
     UpdateConditions(cluster, trials);
     const std::chrono::nanoseconds took = clock_.Monotonic() - begun;
@@ -97,7 +99,7 @@ void ScrapeMetrics::UpdatePeers(const cluster::Node& node) {
     outdated.erase(*current.emplace(name, labels).first);
   };
   cluster::NodeDescription self;
-  for (const cluster::NodeDescription& one : node.DescribeNodes()) {
+  for (const cluster::NodeDescription& one : node.membership().DescribeNodes()) {
     if (one.id == node.id()) {
       self = one;
     } else if (one.sync_time) {

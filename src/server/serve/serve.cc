@@ -79,7 +79,7 @@ std::string FirstStep(const Config& config, const Server& server) {
 
 void ReportReady(const Config& config, Server& server, env::Logger& logger) {
   fmt::print("quorate: serving {} from {}\n", server.url(), config.data);
-  if (server.node().ListRepositoriesAfter({}, 1).empty() && server.node().id() == NodeId{1}) {
+  if (server.node().repositories().ListAfter({}, 1).empty() && server.node().id() == NodeId{1}) {
     fmt::print("quorate: {}\n", FirstStep(config, server));
   }
   std::fflush(stdout);

@@ -43,12 +43,12 @@ constexpr std::chrono::minutes kNewFor(10);
 
 // A load balancer must avoid a node that leaves, was removed, or is cut off.
 Status CheckServes(const cluster::Node& node) {
-  const cluster::Node::Membership membership = node.FindMembership();
-  if (membership == cluster::Node::Membership::kStays) {
-    return node.CheckReady();
+  const cluster::Membership::State membership = node.membership().FindState();
+  if (membership == cluster::Membership::State::kStays) {
+    return node.membership().CheckReady();
   }
   return Error(Code::kUnavailable,
-               membership == cluster::Node::Membership::kLeaves
+               membership == cluster::Membership::State::kLeaves
                    ? "this node is leaving its cluster"
                    : "this node was removed from its cluster; it can join again with an "
                      "empty data directory");
@@ -224,7 +224,8 @@ Status Server::StartNode(const Options& options) {
 }
 
 bool Server::MayBeMistake() const {
-  return deps_.clock.Monotonic() < new_until_.load() && node_->DescribeNodes().size() <= 1;
+  return deps_.clock.Monotonic() < new_until_.load() &&
+         node_->membership().DescribeNodes().size() <= 1;
 }
 
 // Only once the node holds the lock of its data directory: the socket may belong to another process before that.
@@ -340,7 +341,7 @@ Status Server::StartHttp() {
   http_ = QUORATE_TRY(http::HttpServer::Start(
       http_options_, {.layer = *layer_,
                       .ready = [this] { return CheckReady(); },
-                      .caught_up = [this] { return node_->CheckCaughtUp(); },
+                      .caught_up = [this] { return node_->membership().CheckCaughtUp(); },
                       .on_probe = [this] { stop_notice_.NoteProbe(); },
                       .on_scrape =
                           [this] {
@@ -356,9 +357,9 @@ Status Server::StartHttp() {
     }
     http_.reset();  // Closes its sockets.
   });
-  node_->Announce(config_.advertise_http.empty()
-                      ? JoinHostPort(http_options_.public_host, http_->port())
-                      : config_.advertise_http);
+  node_->membership().Announce(config_.advertise_http.empty()
+                                   ? JoinHostPort(http_options_.public_host, http_->port())
+                                   : config_.advertise_http);
   config_.http = JoinHostPort(http_options_.host, http_->port());
   url_ = (http_options_.certificate.empty() ? "http://" : "https://") + config_.http;
   return Ok();
@@ -478,7 +479,7 @@ archive::Trial Server::NewTrial(std::string_view purpose) {
   const std::string directory = fmt::format(
       "{}/{}-{}-{}",
       config_.backup_scratch.empty() ? node_->views_directory() : config_.backup_scratch, purpose,
-      HexEncode(node_->cluster_id()), node_->id().value);
+      HexEncode(node_->metadata().cluster_id), node_->id().value);
   static_cast<void>(files_.RemoveAll(directory));  // After a crash. Each trial tries again.
   return TrialInChild(
       {.archive = service_options_.archive,
@@ -541,7 +542,7 @@ void Server::FinishArchive() {
   std::call_once(archive_finished_, [this] {
     // Without a URL the start has failed, and there was no push. A removed node has no replica.
     if (archiver_ && !url_.empty() &&
-        node_->FindMembership() != cluster::Node::Membership::kRemoved) {
+        node_->membership().FindState() != cluster::Membership::State::kRemoved) {
       archiver_->Finish(kLastRound);
     }
   });

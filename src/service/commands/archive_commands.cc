@@ -43,7 +43,7 @@ Result<std::optional<ArchivedCopies>> ArchivePurge(const Services& services,
   // The base follows with the next comparison at the latest. Expiry then waits for the retention time and its own next run.
   if (const std::chrono::seconds keep = services.options.archive_keep; keep.count() > 0) {
     // The retention time begins only when the cluster version has risen.
-    const bool waits = node.version_in_use() < cluster::kVersionOfRunningTime;
+    const bool waits = node.version().in_use() < cluster::kVersionOfRunningTime;
     const auto begin = waits ? now + cluster::NodeOptions().may_go_back_for : now;
     copies.expire_at =
         std::chrono::ceil<std::chrono::seconds>(begin) + keep + 2 * archive::SweepInterval(keep);

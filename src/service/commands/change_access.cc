@@ -10,12 +10,12 @@ Result<std::vector<NodeId>> ChangeAccess(
     return Authorize(node.access(), context, change.action, change.scope);
   };
   QUORATE_TRY(authorize());
-  access::AccessChanges changes = node.ChangeAccess(context.actor);
+  access::AccessChanges changes = node.metadata().ChangeAccess(context.actor);
   changes.OnBehalfOf(node.access(), context.caller, authorize);
   const Status made = make(changes);
   LogAccessChange(services, context.actor, change.what, made);
   QUORATE_TRY(made);
-  return node.ShareAccess();
+  return node.metadata().ShareAccess();
 }
 
 void LogAccessChange(const Services& services, const std::string& by, const std::string& what,

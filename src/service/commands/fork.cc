@@ -121,16 +121,17 @@ Status Fork(const Services& services, const RequestContext& context,
     Push push(made, std::move(refs.request), transaction.id().bytes, txn::NamedBy::kServer);
     return push.StageCopy(transaction, std::move(refs.peeled), pusher);
   };
-  const Status forked = node.Fork({.from = origin.name(),
-                                   .meant = origin.partition(),
-                                   .to = name,
-                                   .actor = context.actor,
-                                   .stage_refs = stage,
-                                   .removes_inherited_objects = choices.removes_inherited_objects,
-                                   .is_complete = !context.is_gitlab,
-                                   .reuses_name = reuse.is_former,
-                                   .takes_settings = reuse.is_reserved,
-                                   .cancelled = choices.cancelled});
+  const Status forked =
+      node.repositories().Fork({.from = origin.name(),
+                                .meant = origin.partition(),
+                                .to = name,
+                                .actor = context.actor,
+                                .stage_refs = stage,
+                                .removes_inherited_objects = choices.removes_inherited_objects,
+                                .is_complete = !context.is_gitlab,
+                                .reuses_name = reuse.is_former,
+                                .takes_settings = reuse.is_reserved,
+                                .cancelled = choices.cancelled});
   // A fork that fails may have taken the former name, too.
   const Status announced = reuse.is_former ? AnnounceNameReuse(node) : Ok();
   QUORATE_TRY(forked);

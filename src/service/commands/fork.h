@@ -19,7 +19,7 @@ struct ForkChoices {
   std::stop_token cancelled{};
 };
 
-// The caller must be allowed to read `origin` and to create `name`. Fails like Node::Fork(). Blocks.
+// The caller must be allowed to read `origin` and to create `name`. Fails like RepositoryManager::Fork(). Blocks.
 Status Fork(const Services& services, const RequestContext& context,
             const cluster::Repository& origin, const std::string& name,
             const ForkChoices& choices = {});

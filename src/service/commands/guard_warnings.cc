@@ -31,7 +31,7 @@ std::vector<std::string> ListNamesIn(cluster::Node& node, const access::Caller& 
   std::vector<std::string> names;
   std::size_t left = kNamesComparedMax;
   const auto add = [&](std::string name) {
-    if (node.KnowsRepository(name) && node.access().LevelOf(caller, name) >= access::Level::kRead) {
+    if (node.catalog().Knows(name) && node.access().LevelOf(caller, name) >= access::Level::kRead) {
       names.push_back(std::move(name));
     }
     return names.size() < limit && --left > 0;
@@ -84,7 +84,7 @@ std::vector<std::string> WarningsForPatterns(cluster::Node& node, const access::
       ListNamesIn(node, caller, scope, kRepositoriesSearchedMax + 1);
   std::vector<cluster::StoredRepository> searched;
   for (const std::string& name : names) {
-    Result<cluster::StoredRepository> stored = node.ReadStored(name);
+    Result<cluster::StoredRepository> stored = node.repositories().ReadStored(name);
     if (stored && (!access::IsPrefix(scope) || IsFilled(*stored)) &&
         searched.size() < kRepositoriesSearchedMax) {
       searched.push_back(*std::move(stored));

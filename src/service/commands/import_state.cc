@@ -43,7 +43,7 @@ Result<txn::RefValue> ParseImportedHead(txn::Transaction& transaction,
   txn::RefValue head;
   if (text.starts_with(kSymbolicHead)) {
     head.symref = text.substr(kSymbolicHead.size());
-    QUORATE_TRY(cluster::Node::CheckDefaultBranch(head.symref));
+    QUORATE_TRY(cluster::CheckDefaultBranch(head.symref));
     return head;
   }
   const std::optional<git::ObjectId> id = git::ObjectId::FromHex(repository.format(), text);

@@ -175,8 +175,8 @@ Status MoveRefs(Worker& worker, const RequestContext& context, const RepositoryH
                                                             {.snapshot = &transaction.snapshot()}))
                              ->repo()));
     QUORATE_TRY(objects == nullptr && OnlyDeletes(planned)
-                    ? node.CheckMayDelete(planned.moves.size())
-                    : node.CheckWritable(*repository));
+                    ? node.repositories().CheckMayDelete(planned.moves.size())
+                    : node.repositories().CheckWritable(*repository));
     QUORATE_TRY(stager.Stage(planned, transaction));
     return worker.Pace();
   };

@@ -52,9 +52,10 @@ class MoveRefsTest : public ServiceTest {
     return Ok();
   }
   Status PruneOnDay(int day) {
-    QUORATE_TRY(cluster::StampChanges(repository_->transactions(), world_.node->running_time()));
+    QUORATE_TRY(
+        cluster::StampChanges(repository_->transactions(), world_.node->metadata().running_time));
     world_.PassTo(days(day));
-    QUORATE_TRY(world_.node->Prune(*repository_, {.grace = days(10)}));
+    QUORATE_TRY(world_.node->maintenance().Prune(*repository_, {.grace = days(10)}));
     return Ok();
   }
 
@@ -127,7 +128,8 @@ TEST_F(MoveRefsTest, AnObjectThatABranchHasTakenOutlastsItsHold) {
 TEST_F(MoveRefsTest, APurgeEndsOnlyTheHoldsThatNeedItsObjects) {
   const git::SmallPush other = Commit("other");
   ASSERT_TRUE(Hold(held_) && Hold(other));
-  ASSERT_TRUE(world_.node->Prune(*repository_, {.grace = days(10), .named = {held_.blob}}));
+  ASSERT_TRUE(
+      world_.node->maintenance().Prune(*repository_, {.grace = days(10), .named = {held_.blob}}));
   EXPECT_FALSE(Has(held_));
   EXPECT_TRUE(Has(other));
   EXPECT_EQ(Values(""), std::vector{other.commit});

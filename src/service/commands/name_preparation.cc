@@ -10,15 +10,15 @@ Status EndPreparation(cluster::Node& node, const std::string& actor, const std::
   if (!node.access().IsPrepared(name)) {
     return Ok();
   }
-  QUORATE_TRY(node.ChangeAccess(actor).Run([&name](txn::Transaction& transaction) {
+  QUORATE_TRY(node.metadata().ChangeAccess(actor).Run([&name](txn::Transaction& transaction) {
     return access::StageEndOfPreparation(transaction, name);
   }));
-  node.ShareAccess();
+  node.metadata().ShareAccess();
   return Ok();
 }
 
 void EndPreparationEarly(cluster::Node& node, const std::string& actor, const std::string& name) {
-  if (node.CheckContact()) {
+  if (node.membership().CheckContact()) {
     static_cast<void>(EndPreparation(node, actor, name));
   }
 }

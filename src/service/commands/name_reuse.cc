@@ -19,7 +19,7 @@ Result<NameReuse> AuthorizeNameReuse(cluster::Node& node, const RequestContext& 
 
 Status AnnounceNameReuse(cluster::Node& node) {
   const Result<txn::Snapshot> applied = txn::AwaitSnapshot(node.meta());
-  node.ShareAccess();
+  node.metadata().ShareAccess();
   QUORATE_TRY(txn::AfterCommit(applied));
   return Ok();
 }

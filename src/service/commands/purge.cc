@@ -26,8 +26,8 @@ namespace {
 
 bool MayReadOrigins(cluster::Node& node, const RequestContext& context, const std::string& fork) {
   std::set<std::string> seen;
-  for (std::optional<std::string> origin = node.FindOrigin(fork);
-       origin && seen.insert(*origin).second; origin = node.FindOrigin(*origin)) {
+  for (std::optional<std::string> origin = node.catalog().FindOrigin(fork);
+       origin && seen.insert(*origin).second; origin = node.catalog().FindOrigin(*origin)) {
     if (!IsAuthorized(node.access(), context, Action::kRead, *origin)) {
       return false;
     }
@@ -140,7 +140,8 @@ Result<Purged> Purge(const Services& services, cluster::Repository& repository,
   do {
     purged.ids = ids;
     purged.ids.insert(purged.ids.end(), files.begin(), files.end());
-    purged.report = QUORATE_TRY(node.Purge(repository, purged.ids, cancelled, on_step));
+    purged.report =
+        QUORATE_TRY(node.maintenance().Purge(repository, purged.ids, cancelled, on_step));
   } while (!purged.report.removed.still_reached.empty() &&
            SpareReachedFiles(purged.report.removed, files));
   if (purged.report.removed.still_reached.empty()) {
@@ -181,7 +182,7 @@ Status LiftPurge(const Services& services, const RequestContext& context,
 Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition) {
   std::vector<std::string> names;
   for (const PartitionId relative : QUORATE_TRY(archive::ListForksAndCopies(node, partition))) {
-    if (auto name = node.FindName(relative); name && node.KnowsRepository(*name)) {
+    if (auto name = node.catalog().FindName(relative); name && node.catalog().Knows(*name)) {
       names.push_back(*std::move(name));
     }
   }

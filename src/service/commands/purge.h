@@ -20,7 +20,7 @@ struct Purged {
   std::vector<git::ObjectId> ids;  // The named ones, and the LFS files of the pointers among them.
 };
 
-// cluster::Node::Purge(). A pointer takes its LFS file along, unless a reference reaches another pointer to that file.
+// cluster::Maintenance::Purge(). A pointer takes its LFS file along, unless a reference reaches another pointer to that file.
 // May be repeated after an error.
 Result<Purged> Purge(const Services& services, cluster::Repository& repository,
                      const std::vector<git::ObjectId>& ids, const std::stop_token& cancelled,

@@ -14,6 +14,7 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/node.h"
 #include "env/wait.h"
+#include "git/repository_name.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
 #include "service/authorize.h"
@@ -156,10 +157,10 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
   cluster::Node& node = services.deps.node;
   const access::AccessTable& table = node.access();
   const auto authorize = [&] { return AuthorizeRenaming(table, context, renaming); };
-  QUORATE_TRY(cluster::Node::CheckRepositoryName(renaming.to));
+  QUORATE_TRY(git::CheckRepositoryName(renaming.to));
   QUORATE_TRY(AwaitCreation(node, renaming.from));
   QUORATE_TRY(authorize());
-  if (node.FindName(repository.partition()) == renaming.to) {
+  if (node.catalog().FindName(repository.partition()) == renaming.to) {
     return Error(Code::kInvalidArgument, fmt::format("{} has this name already", renaming.to));
   }
 
@@ -180,7 +181,7 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
   CompareHooks(table, renaming, report);
   CompareRules(table, renaming, report);
 
-  access::AccessChanges changes = node.ChangeAccess(context.actor);
+  access::AccessChanges changes = node.metadata().ChangeAccess(context.actor);
   changes.OnBehalfOf(table, context.caller, authorize);
   const Status made = changes.Run(stage);
   if (made || made.error().code() == Code::kOutcomeUnknown) {
@@ -190,7 +191,7 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
                                                      {"outcome", made ? "committed" : "unknown"}});
   }
   QUORATE_TRY(made);
-  report.not_told = node.ShareAccess();
+  report.not_told = node.metadata().ShareAccess();
   return report;
 }
 

@@ -40,7 +40,7 @@ class RenameTest : public ServiceTest {
     EXPECT_EQ(Rename(ann_, "bob/x", "team/tool"), "ok");
   }
 
-  access::AccessChanges changes_ = world_.node->ChangeAccess("test");
+  access::AccessChanges changes_ = world_.node->metadata().ChangeAccess("test");
 };
 
 TEST_F(RenameTest, ReuseNeedsAdminOnTheNameOrOnItsRepository) {
@@ -93,9 +93,9 @@ TEST_F(RenameTest, ADeletionSparesBothIfTheNameMovesWhileItWaits) {
     GiveTheNameOfToolToX();
     return Ok();
   };
-  world_.node->SetArchive({.describe = [] { return cluster::ArchiveDescription(); },
-                           .archived = [](PartitionId) { return Lsn{}; },
-                           .catch_up = catch_up});
+  world_.node->archive_link().Set({.describe = [] { return cluster::ArchiveDescription(); },
+                                   .archived = [](PartitionId) { return Lsn{}; },
+                                   .catch_up = catch_up});
 
   EXPECT_THAT(Said(DeleteRepository(services(), ann_, "team/tool", {})),
               HasSubstr("renamed meanwhile"));
@@ -105,12 +105,12 @@ TEST_F(RenameTest, ADeletionSparesBothIfTheNameMovesWhileItWaits) {
 
 TEST_F(RenameTest, AForkTakesNoOtherRepositoryForItsOrigin) {
   GiveTheNameOfToolToX();
-  const Status forked =
-      world_.node->Fork({.from = "team/tool",
-                         .meant = repository_->partition(),
-                         .to = "fork",
-                         .actor = "ann",
-                         .stage_refs = [](const auto&, const auto&, auto&) { return Ok(); }});
+  const Status forked = world_.node->repositories().Fork(
+      {.from = "team/tool",
+       .meant = repository_->partition(),
+       .to = "fork",
+       .actor = "ann",
+       .stage_refs = [](const auto&, const auto&, auto&) { return Ok(); }});
 
   EXPECT_THAT(Said(forked), HasSubstr("renamed meanwhile"));
 }

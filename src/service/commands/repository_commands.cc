@@ -12,9 +12,11 @@
 #include "base/field_error.h"
 #include "cluster/common/format_choice.h"
 #include "cluster/common/replica_holds.h"
+#include "cluster/housekeeping/archive_wait.h"
 #include "cluster/meta/catalog.h"
 #include "env/wait.h"
 #include "git/config/mirror_marks.h"
+#include "git/repository_name.h"
 #include "service/authorize.h"
 #include "service/commands/name_preparation.h"
 #include "service/commands/name_reuse.h"
@@ -62,7 +64,7 @@ Result<PartitionId> FindForDeletion(cluster::Node& node, const RequestContext& c
 Result<RepositoryHandle> CreateRepository(const Services& services, const RequestContext& context,
                                           cluster::CreateRepositoryOptions options) {
   cluster::Node& node = services.deps.node;
-  QUORATE_TRY(AboutField("name", cluster::Node::CheckRepositoryName(options.name)));
+  QUORATE_TRY(AboutField("name", git::CheckRepositoryName(options.name)));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, options.name));
   const bool reuses_name = options.reuses_name;
   if (reuses_name) {
@@ -70,8 +72,10 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
     options.reuses_name = reuse.is_former;
     options.takes_settings = reuse.is_reserved;
   }
-  RepositoryHandle made = QUORATE_TRY(env::Await<Result<RepositoryHandle>>(
-      [&](cluster::FindDone done) { node.CreateRepository(std::move(options), std::move(done)); }));
+  RepositoryHandle made =
+      QUORATE_TRY(env::Await<Result<RepositoryHandle>>([&](cluster::FindDone done) {
+        node.repositories().Create(std::move(options), std::move(done));
+      }));
   QUORATE_TRY(reuses_name ? AnnounceNameReuse(node) : Ok());
   EndPreparationEarly(node, context.actor, made->name());
   return cluster::HoldReplica(std::move(made));  // An import or a restore goes on to fill it.
@@ -102,7 +106,7 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
     if (!services.options.archive.target.empty()) {
       services.deps.logger.Warn("deletion does not wait for the archive", {{"repository", name}});
     }
-  } else if (const Status archived = node.AwaitArchived(name); !archived) {
+  } else if (const Status archived = node.archive_wait().Await(name); !archived) {
     return FieldError("without_archive",
                       name + " is not deleted, because the archive may lack its last pushes (" +
                           archived.error().message() +
@@ -114,14 +118,14 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
                  fmt::format("{} is not deleted: {}", name, ended.error().message()));
   }
   return env::Await<Status>([&](Callback<Status> done) {
-    node.DeleteRepository(name, std::move(done), options.without_majority, meant);
+    node.repositories().Delete(name, std::move(done), options.without_majority, meant);
   });
 }
 
 Status SetDefaultBranch(const Services& services, const RequestContext& context,
                         cluster::Repository& repository, const std::string& branch) {
   const std::string full_name = FullBranchName(branch);
-  QUORATE_TRY(AboutField("default_branch", cluster::Node::CheckDefaultBranch(full_name)));
+  QUORATE_TRY(AboutField("default_branch", cluster::CheckDefaultBranch(full_name)));
   const bool is_pulled = !std::ranges::all_of(
       *services.deps.node.access().MirrorsOf(repository.name()), &access::Mirror::pushes);
   const auto stage = [&](txn::Transaction& transaction) -> Status {

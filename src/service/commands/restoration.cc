@@ -31,7 +31,7 @@ namespace {
 const archive::ArchivedRepository* FindLive(const cluster::Node& node,
                                             const archive::Contents& contents,
                                             const std::string& name) {
-  const Result<cluster::StoredRepository> live = node.ReadStored(name);
+  const Result<cluster::StoredRepository> live = node.repositories().ReadStored(name);
   const auto is_same = [&live](const archive::ArchivedRepository& archived) {
     return live && (live->identity.random != 0 || !live->identity.first_name.empty()) &&
            archived.partition == live->partition &&
@@ -47,7 +47,7 @@ const archive::ArchivedRepository* FindLive(const cluster::Node& node,
 Result<archive::Contents> ReadContentsFor(const cluster::Node& node,
                                           const archive::ArchiveFiles& files,
                                           const std::string& name, const archive::Until& until) {
-  if (const Result<cluster::StoredRepository> live = node.ReadStored(name)) {
+  if (const Result<cluster::StoredRepository> live = node.repositories().ReadStored(name)) {
     archive::Contents listed =
         QUORATE_TRY(archive::ReadContents(files, until, archive::Unlisted::kSkip));
     // The archive may be that of another cluster, which has the same partition ids.
@@ -117,16 +117,16 @@ Status AddNewestPurges(cluster::Node& node, archive::ArchivedRepository& archive
 // An original that still exists delivers its events itself.
 bool TakesWaitingEvents(const cluster::Node& node, const archive::ArchivedRepository& archived,
                         const archive::Until& until, const std::string& name) {
-  const bool has_original = (until.is_own_archive && node.FindName(archived.partition)) ||
-                            (name != archived.name && node.KnowsRepository(archived.name));
-  return !has_original && node.version_in_use() >= cluster::kVersionOfEventStarts;
+  const bool has_original = (until.is_own_archive && node.catalog().FindName(archived.partition)) ||
+                            (name != archived.name && node.catalog().Knows(archived.name));
+  return !has_original && node.version().in_use() >= cluster::kVersionOfEventStarts;
 }
 
 // Another archive may be a former one of this cluster, or have the same partition ids for other repositories. 0: this
 // cluster does not have the repository.
 PartitionId FindLivePartition(const cluster::Node& node,
                               const archive::ArchivedRepository& archived) {
-  const auto next = node.ListRepositoriesAfter(PartitionId{archived.partition.value - 1}, 1);
+  const auto next = node.repositories().ListAfter(PartitionId{archived.partition.value - 1}, 1);
   const bool is_same = !next.empty() && archived.identity.random != 0 &&
                        next.front().identity.random == archived.identity.random;
   return is_same ? next.front().partition : PartitionId{};
@@ -143,7 +143,7 @@ std::string IdentifySource(const archive::ArchiveFiles& files,
 Result<RepositoryHandle> FindSuspended(cluster::Node& node, const std::string& name,
                                        const std::string& source, const Error& exists) {
   Result<RepositoryHandle> found = env::Await<Result<RepositoryHandle>>(
-      [&](cluster::FindDone done) { node.FindRepository(name, std::move(done)); });
+      [&](cluster::FindDone done) { node.repositories().Find(name, std::move(done)); });
   if (!found || (*found)->name() != name ||
       !QUORATE_TRY(archive::ClaimSuspendedRestore(**found, source))) {
     return exists;

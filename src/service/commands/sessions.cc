@@ -22,10 +22,10 @@ std::int64_t SessionClock(const Services& services) {
 Result<NewSession> StoreSession(const Services& services, const access::Session& session,
                                 const std::string& actor, std::string_view method) {
   cluster::Node& node = services.deps.node;
-  std::string secret = QUORATE_TRY(
-      node.ChangeAccess(actor).StartSession(session, node.access().SessionsDisplacedBy(session)));
+  std::string secret = QUORATE_TRY(node.metadata().ChangeAccess(actor).StartSession(
+      session, node.access().SessionsDisplacedBy(session)));
   services.deps.logger.Info("signed in", {{"by", actor}, {"with", method}});
-  node.ShareAccess();
+  node.metadata().ShareAccess();
   return NewSession{.secret = std::move(secret),
                     .user = session.user,
                     .lifetime = std::chrono::seconds(session.expires_unix - SessionClock(services)),
@@ -45,10 +45,10 @@ Result<std::int64_t> EndOfToken(const access::Caller& caller, std::string_view t
 
 Result<access::StagedPerson> CommitPerson(const Services& services, access::Person person) {
   cluster::Node& node = services.deps.node;
-  person.may_be_suspended = node.version_in_use() >= cluster::kVersionOfSuspensions;
+  person.may_be_suspended = node.version().in_use() >= cluster::kVersionOfSuspensions;
   access::StagedPerson staged;
   const Status made =
-      node.ChangeAccess("quorate").Run([&](txn::Transaction& transaction) -> Status {
+      node.metadata().ChangeAccess("quorate").Run([&](txn::Transaction& transaction) -> Status {
         staged =
             QUORATE_TRY(access::StagePerson(transaction, person, node.wall_clock().Now().count()));
         return Ok();
@@ -84,7 +84,7 @@ Result<NewSession> SignInPerson(const Services& services, const access::Person& 
   const access::StagedPerson staged = QUORATE_TRY(CommitPerson(services, person));
   if (!person.is_allowed) {
     if (!staged.changes.empty()) {
-      services.deps.node.ShareAccess();
+      services.deps.node.metadata().ShareAccess();
     }
     return Error(Code::kPermissionDenied, person.name +
                                               " is in no group that may use this server "
@@ -107,13 +107,13 @@ Result<std::vector<NodeId>> SignOut(const Services& services, std::string_view s
     return std::vector<NodeId>();
   }
   const std::string actor = caller->ToString();
-  const Status ended = node.ChangeAccess(actor).EndSession(caller->session);
+  const Status ended = node.metadata().ChangeAccess(actor).EndSession(caller->session);
   if (ended || ended.error().code() == Code::kOutcomeUnknown) {
     services.deps.logger.Info("signed out",
                               {{"by", actor}, {"outcome", ended ? "committed" : "unknown"}});
   }
   QUORATE_TRY(ended);
-  return node.ShareAccess();
+  return node.metadata().ShareAccess();
 }
 
 }  // namespace quorate::service

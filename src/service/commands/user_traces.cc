@@ -44,7 +44,7 @@ void AddRuleOfUser(const git::ConfigEntry& variable, const std::string& scope,
 // kNotFound: this node has no replica.
 Status SearchReplica(const cluster::Node& node, PartitionId partition, const std::string& user,
                      UserTraces& traces) {
-  const cluster::StoredRepository stored = QUORATE_TRY(node.ReadStored(partition));
+  const cluster::StoredRepository stored = QUORATE_TRY(node.repositories().ReadStored(partition));
   if (!QUORATE_TRY(stored.snapshot.FindRepository(stored.id))) {
     return Error(Code::kNotFound, "no replica");
   }
@@ -61,8 +61,8 @@ Status SearchReplica(const cluster::Node& node, PartitionId partition, const std
 // Returns whether `visit` has returned true for every repository. It stops at the first false.
 bool AllRepositories(const cluster::Node& node, const std::function<bool(PartitionId)>& visit) {
   constexpr std::size_t kListedAtOnce = 1000;
-  for (auto some = node.ListRepositoriesAfter(PartitionId{}, kListedAtOnce); !some.empty();
-       some = node.ListRepositoriesAfter(some.back().partition, kListedAtOnce)) {
+  for (auto some = node.repositories().ListAfter(PartitionId{}, kListedAtOnce); !some.empty();
+       some = node.repositories().ListAfter(some.back().partition, kListedAtOnce)) {
     if (!std::ranges::all_of(some, visit, &cluster::RepositoryDescription::partition)) {
       return false;
     }
@@ -85,7 +85,7 @@ SearchedReplicas SearchReplicas(const cluster::Node& node, const env::Clock& clo
 
 std::vector<NodeId> ListNodesToSearch(const cluster::Node& node) {
   std::vector<NodeId> nodes = {node.id()};
-  for (const cluster::NodeDescription& other : node.DescribeNodes()) {
+  for (const cluster::NodeDescription& other : node.membership().DescribeNodes()) {
     if (other.alive && !other.read_replica && other.id != node.id()) {
       nodes.push_back(other.id);
     }

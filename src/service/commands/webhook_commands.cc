@@ -60,7 +60,7 @@ Result<Queue> FindQueue(const Services& services, const RequestContext& context,
     return Error(Code::kNotFound, fmt::format("{} has no webhook {}", repository_name, name));
   }
   const auto find = [&](cluster::FindDone done) {
-    services.deps.node.FindRepository(repository_name, std::move(done));
+    services.deps.node.repositories().Find(repository_name, std::move(done));
   };
   RepositoryHandle repository = QUORATE_TRY(env::Await<Result<RepositoryHandle>>(find));
   txn::Snapshot snapshot = QUORATE_TRY(txn::AwaitSnapshot(repository->transactions()));
@@ -97,11 +97,11 @@ void TakeOwnership(const RequestContext& context, access::Webhook& webhook) {
 // A node that is down learns of the hook before it serves clients again.
 Status CheckNodesFollowCatalog(const Services& services) {
   cluster::Node& node = services.deps.node;
-  if (node.version_in_use() < cluster::kVersionOfEventStarts) {
+  if (node.version().in_use() < cluster::kVersionOfEventStarts) {
     return Ok();
   }
-  const std::vector<NodeId> missed = node.ShareAccess();
-  for (const cluster::NodeDescription& other : node.DescribeNodes()) {
+  const std::vector<NodeId> missed = node.metadata().ShareAccess();
+  for (const cluster::NodeDescription& other : node.membership().DescribeNodes()) {
     if (other.alive && std::ranges::count(missed, other.id) > 0) {
       return Error(Code::kUnavailable,
                    fmt::format("node {} runs but does not follow the catalog, so a new hook would "

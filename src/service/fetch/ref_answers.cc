@@ -65,8 +65,9 @@ Awaitable<Result<txn::Snapshot>> TakeListedState(cluster::Repository& repository
 // Git shows the reason of a refusal only for its first request. So that one asks if the next would probably fail.
 bool ExpectsConfirmedReads(cluster::Node& node, cluster::Repository& repository) {
   const NodeId leader = cluster::NodeOf(repository.transactions().members().leader);
-  return leader != NodeId{} && (leader == node.id() || node.NextHop(leader) != NodeId{}) &&
-         node.CheckContact();
+  return leader != NodeId{} &&
+         (leader == node.id() || node.membership().NextHop(leader) != NodeId{}) &&
+         node.membership().CheckContact();
 }
 
 // Returns the cached answer for `key` if it is current, without a hop to the pool. Otherwise calls `render` there.

@@ -18,7 +18,7 @@ Status ImportPack(Worker& worker, const RequestContext& context, const Repositor
   const Services& services = worker.services();
   QUORATE_TRY(
       Authorize(services.deps.node.access(), context, Action::kConfigure, repository->name()));
-  QUORATE_TRY(services.deps.node.CheckWritable(*repository));
+  QUORATE_TRY(services.deps.node.repositories().CheckWritable(*repository));
   // The pack may build on the objects of earlier writes.
   QUORATE_TRY(worker.CurrentSnapshot(repository->transactions()));
   const std::unique_ptr<objects::PackReceiver> receiver =

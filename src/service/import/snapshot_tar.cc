@@ -84,7 +84,7 @@ class SnapshotWriter {
         .arguments = {"pack-objects", "--revs", "--stdout", "--delta-base-offset", "--quiet"},
         .input = std::move(tips)};
     QUORATE_TRY(repo_.RunGit(pack, [&](std::string_view bytes) -> Status {
-      QUORATE_TRY(node_.CheckWritable());
+      QUORATE_TRY(node_.repositories().CheckWritable());
       return file->Append(bytes);
     }));
     QUORATE_TRY(file->Close());

@@ -86,7 +86,7 @@ Awaitable<MaybeSigningKey> ReadSigningKey(const Services& services) {
 
 Awaitable<Status> CreateSigningKey(const Services& services) {
   return net::OnPool(services.deps.lfs_waits, [&services] {
-    return services.deps.node.ChangeAccess("quorate").CreateSigningKey();
+    return services.deps.node.metadata().ChangeAccess("quorate").CreateSigningKey();
   });
 }
 

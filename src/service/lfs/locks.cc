@@ -181,7 +181,7 @@ Result<LockOutcome> TakeLock(const Services& services, const RequestContext& con
   wanted.id = NewLockId(context, repository);
   wanted.owner = QUORATE_TRY(AsLockOwner(node.access(), context.caller));
   wanted.locked_unix_micros = services.deps.clock.WallUnix() / std::chrono::microseconds(1);
-  QUORATE_TRY(node.CheckWritable(repository));
+  QUORATE_TRY(node.repositories().CheckWritable(repository));
   std::optional<txn::LfsLock> found;
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     found = QUORATE_TRY(txn::FindLfsLock(transaction.snapshot(), wanted.path));

@@ -24,7 +24,7 @@ class LocksTest : public ServiceTest {
   LocksTest() { AddWriter("cat"); }
 
   void AddWriter(const std::string& name) {
-    access::AccessChanges changes = world_.node->ChangeAccess("test");
+    access::AccessChanges changes = world_.node->metadata().ChangeAccess("test");
     ASSERT_TRUE(changes.CreateUser({.name = name}));
     ASSERT_TRUE(changes.Grant(name, "team/tool", access::Level::kWrite));
   }
@@ -91,7 +91,7 @@ TEST_F(LocksTest, OnlyTheOwnerOrAnAdministratorWithForceUnlocks) {
 
 TEST_F(LocksTest, ALaterUserOfTheNameIsNotTheOwner) {
   ASSERT_TRUE(Take(cat_, "a"));
-  ASSERT_TRUE(world_.node->ChangeAccess("test").DeleteUser("cat"));
+  ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").DeleteUser("cat"));
   AddWriter("cat");
   EXPECT_THAT(Remove(cat_, {.path = "a"}), testing::HasSubstr("a former user cat"));
 }

@@ -33,7 +33,7 @@ bool IsOtherLfsServer(const RemoteAccess& source, const std::string& lfs_url) {
 bool IsOtherLfsStore(const Services& services, const RequestContext& context,
                      const std::string& repository, const std::string& lfs_url) {
   std::vector<std::string> servers = {context.server_url};
-  for (const cluster::NodeDescription& member : services.deps.node.DescribeNodes()) {
+  for (const cluster::NodeDescription& member : services.deps.node.membership().DescribeNodes()) {
     servers.push_back((lfs_url.starts_with("https:") ? "https://" : "http://") +
                       member.http_address);
   }

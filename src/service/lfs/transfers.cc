@@ -257,7 +257,8 @@ Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository*
                                   std::uint64_t bytes) {
   return net::OnPool(services.deps.lfs_bytes, [&services, repository, bytes]() -> Status {
     QUORATE_TRY(services.lfs_space.CheckFits(bytes));
-    return repository == nullptr ? Ok() : services.deps.node.CheckWritable(*repository);
+    return repository == nullptr ? Ok()
+                                 : services.deps.node.repositories().CheckWritable(*repository);
   });
 }
 

@@ -35,7 +35,7 @@ class UploadSpace {
     std::uint64_t bytes_ = 0;
   };
 
-  // `spare_bytes` is Node::SpareBytes().
+  // `spare_bytes` is RepositoryManager::SpareBytes().
   explicit UploadSpace(std::function<std::uint64_t()> spare_bytes)
       : spare_bytes_(std::move(spare_bytes)) {}
 

@@ -31,7 +31,7 @@ TEST(UploadSpaceTest, UploadsShareTheSpareBytes) {
 using UploadReservationTest = ServiceTest;
 
 TEST_F(UploadReservationTest, AnUploadHoldsItsAnnouncedSizeUntilItEnds) {
-  const std::uint64_t size = world_.node->SpareBytes() / 3 * 2;
+  const std::uint64_t size = world_.node->repositories().SpareBytes() / 3 * 2;
   const auto another_fits = [&] {
     return UploadSpace::Reservation(services().lfs_space).Ensure(size).has_value();
   };

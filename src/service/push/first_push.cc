@@ -30,7 +30,7 @@ Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::
   options.removed_if_unchanged = true;
   options.refuses_other_case = true;
   auto start = [&services, &options](Callback<Result<RepositoryHandle>> done) {
-    services.deps.node.CreateRepository(std::move(options), std::move(done));
+    services.deps.node.repositories().Create(std::move(options), std::move(done));
   };
   co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
 }
@@ -87,7 +87,7 @@ Error AdviseOnMissing(const Services& services, const RequestContext& context,
                                                : AdviseWhereToCreate(table, context.caller)));
   }
   // A reader of the name may know that it is free. A grant on that name alone would not help.
-  const bool is_free = !node.KnowsRepository(name);
+  const bool is_free = !node.catalog().Knows(name);
   return error.code() == Code::kPermissionDenied && is_free && !may_create ? may_create.error()
                                                                            : error;
 }
@@ -95,13 +95,14 @@ Error AdviseOnMissing(const Services& services, const RequestContext& context,
 bool MayCreateUnasked(const Services& services, const RequestContext& context,
                       const std::string& name) {
   cluster::Node& node = services.deps.node;
-  if (!services.options.create_on_push || node.KnowsRepository(name) ||
+  if (!services.options.create_on_push || node.catalog().Knows(name) ||
       context.forwarded_transaction) {
     return false;
   }
   const txn::TransactionManager::Members members = node.meta().members();
-  return members.voters.size() > 1 && members.leader != ReplicaId{} && node.CheckContact() &&
-         node.CheckDisksServe(/*creates=*/true) && node.CheckWithinShare(name) &&
+  return members.voters.size() > 1 && members.leader != ReplicaId{} &&
+         node.membership().CheckContact() && node.membership().CheckDisksServe(/*creates=*/true) &&
+         node.membership().CheckWithinShare(name) &&
          Authorize(node.access(), context, Action::kCreate, name);
 }
 
@@ -138,7 +139,7 @@ Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
     }
     Result<RepositoryHandle> found = co_await FindRepository(services, name);
     if (!found && cluster::NoLocalReplicaOf(found.error()) != nullptr) {
-      co_return services.deps.node.ReferElsewhere(
+      co_return services.deps.node.membership().ReferElsewhere(
           Error(Code::kUnavailable, "another push has just created the repository; push again"),
           name);
     }
@@ -162,7 +163,9 @@ Awaitable<Result<RepositoryHandle>> AdoptFormat(const Services& services,
     co_return FormatMismatch(services, *repository, format);
   }
   CallerPool pool = services.admission.Threads(ThreadsFor::kCommands, client);
-  auto change = [&] { return node.ChangeFormat(*repository, format, context.actor); };
+  auto change = [&] {
+    return node.repositories().ChangeFormat(*repository, format, context.actor);
+  };
   Result<RepositoryHandle> changed = co_await net::OnPool(pool, std::move(change));
   if (changed ? (*changed)->format() != format : changed.error().code() == Code::kInvalidArgument) {
     co_return FormatMismatch(services, *repository, format);
@@ -185,7 +188,7 @@ Result<bool> HasOnlyLfsFiles(const txn::Snapshot& snapshot, RepositoryId reposit
 
 Awaitable<void> ReleaseUnchanged(const Services& services, RepositoryHandle repository) {
   auto start = [&services, &repository](Callback<Status> done) {
-    services.deps.node.ReleaseUnchanged(std::move(repository), std::move(done));
+    services.deps.node.repositories().ReleaseUnchanged(std::move(repository), std::move(done));
   };
   // If the removal fails, an empty repository may stay. The client needs the reason of the refusal, not this one.
   const Status released = co_await net::AwaitCallback<Status>(std::move(start));

@@ -33,13 +33,13 @@ Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, cons
                                                   const git::PushRequest& request);
 
 // Creates the repository, or returns the one that another push created at the same time. Fails like
-// Node::CreateRepository() and CheckLetterCase().
+// RepositoryManager::Create() and CheckLetterCase().
 Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
                                                   const RequestContext& context, std::string name,
                                                   git::ObjectFormat format);
 
 // For a push in another object format than that of `repository`. A repository that has SHA-1 only by default takes the
-// format of its first push (Node::ChangeFormat()). Otherwise the error names the remedy.
+// format of its first push (RepositoryManager::ChangeFormat()). Otherwise the error names the remedy.
 Awaitable<Result<RepositoryHandle>> AdoptFormat(const Services& services,
                                                 const RequestContext& context, net::Client& client,
                                                 RepositoryHandle repository,

@@ -51,7 +51,8 @@ class LfsRulesTest : public ServiceTest {
                           {{.name = name, .values = {value}, .expected = {}}}));
   }
   void LockForBob(std::string_view path) {
-    ASSERT_TRUE(world_.node->ChangeAccess("test").Grant("bob", "team/tool", access::Level::kWrite));
+    ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").Grant("bob", "team/tool",
+                                                                   access::Level::kWrite));
     ASSERT_TRUE(TakeLock(services(), bob_, *repository_, path));
   }
   std::string NewBranch() { return fmt::format("refs/heads/b{}", ++branches_); }

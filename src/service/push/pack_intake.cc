@@ -36,7 +36,7 @@ Awaitable<PackIntake::Received> PackIntake::ReadPack(Push& push) {
     // Checks the disk for every piece: this pack and others may use up the space that the log
     // needs.
     auto write = [this, &push, &gathered] {
-      if (const Status writable = services_.deps.node.CheckWritable(); writable) {
+      if (const Status writable = services_.deps.node.repositories().CheckWritable(); writable) {
         push.WritePack(gathered);
       } else {
         push.RefuseAll(writable.error());

@@ -46,8 +46,8 @@ Awaitable<void> PushSession::Run(PushTarget target, git::PushRequest request) {
   }
   // A full disk refuses new pushes. A repeated push needs no space and still gets its answer.
   const cluster::Node& node = services_.deps.node;
-  const Status writable =
-      only_deletes ? node.CheckMayDelete(*only_deletes) : node.CheckWritable(*repository_);
+  const Status writable = only_deletes ? node.repositories().CheckMayDelete(*only_deletes)
+                                       : node.repositories().CheckWritable(*repository_);
   if (!writable && !push_->repeated()) {
     push_->RefuseAll(writable.error());
   }

@@ -87,11 +87,13 @@ TEST_F(OvertakenPushTest, ThePruningOfAForkRefusesNothing) {
   const git::SmallPush first = Commit("first");
   ASSERT_EQ(Verdict(Push(ann_, "refs/heads/x", first)), "ok");
   ASSERT_EQ(Verdict(Push(ann_, "refs/heads/x", Commit("second"), &first)), "ok");
-  EXPECT_EQ(PushAround("refs/heads/large",
-                       [this] {
-                         EXPECT_GT(world_.node->Prune(*repository_, {.grace = {}}).value().objects,
-                                   0U);
-                       }),
+  EXPECT_EQ(PushAround(
+                "refs/heads/large",
+                [this] {
+                  EXPECT_GT(
+                      world_.node->maintenance().Prune(*repository_, {.grace = {}}).value().objects,
+                      0U);
+                }),
             "ok");
   EXPECT_GE(stagings_, 2);
   EXPECT_EQ(confirmations_, 1);
@@ -100,9 +102,9 @@ TEST_F(OvertakenPushTest, ThePruningOfAForkRefusesNothing) {
 
 TEST_F(OvertakenPushTest, ARemovalOfItsParentRefusesIt) {
   BuildOnLeftover();
-  EXPECT_NE(
-      PushAround("refs/heads/large", [this] { EXPECT_TRUE(world_.node->Prune(*repository_, {})); }),
-      "ok");
+  EXPECT_NE(PushAround("refs/heads/large",
+                       [this] { EXPECT_TRUE(world_.node->maintenance().Prune(*repository_, {})); }),
+            "ok");
   EXPECT_EQ(stagings_, 1);
   EXPECT_FALSE(HasLargeCommit());
 }

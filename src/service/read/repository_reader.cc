@@ -67,7 +67,7 @@ Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
   const bool skips_barrier =
       options.may_skip_barrier &&
       (options.quarantine != nullptr ||
-       (node.CheckContact() && !repository->objects().has_inherited_objects()));
+       (node.membership().CheckContact() && !repository->objects().has_inherited_objects()));
   auto reader = std::make_unique<RepositoryReader>(worker, std::move(repository), options, hides);
   if (options.snapshot != nullptr) {
     QUORATE_TRY(reader->Adopt(*options.snapshot));

@@ -25,7 +25,7 @@ Status CheckMayClone(Worker& worker, const RequestContext& context, const std::s
   cluster::Node& node = worker.services().deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
   QUORATE_TRY(worker.CurrentSnapshot(node.meta()));
-  return node.KnowsRepository(name) ? Error(Code::kAlreadyExists, "repository exists already")
+  return node.catalog().Knows(name) ? Error(Code::kAlreadyExists, "repository exists already")
                                     : Ok();
 }
 

@@ -109,7 +109,7 @@ Result<std::vector<RefMove>> FetchRemote(Worker& worker, const RequestContext& c
                                          const RemoteFetchOptions& options) {
   cluster::Node& node = worker.services().deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kConfigure, repository->name()));
-  QUORATE_TRY(node.CheckWritable(*repository));
+  QUORATE_TRY(node.repositories().CheckWritable(*repository));
   const auto scratch =
       QUORATE_TRY(ScratchRepository::Open(worker, {.remote = &remote,
                                                    .closing = repository->closing(),

@@ -86,7 +86,7 @@ Status RewriteHistory(Worker& worker, const RequestContext& context,
                       const RepositoryHandle& repository, const RewriteOptions& options) {
   cluster::Node& node = worker.services().deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kConfigure, repository->name()));
-  QUORATE_TRY(node.CheckWritable(*repository));
+  QUORATE_TRY(node.repositories().CheckWritable(*repository));
   const auto scratch = QUORATE_TRY(
       ScratchRepository::Open(worker, {.closing = repository->closing(), .makes_objects = true}));
   const auto reader = QUORATE_TRY(RepositoryReader::Open(worker, context, repository));

@@ -185,7 +185,7 @@ Status ScratchRepository::CheckMayContinue() const {
     return Error(Code::kDeadlineExceeded, "the remote has not finished in time");
   }
   QUORATE_TRY(options_.check ? options_.check() : Ok());
-  return options_.makes_objects ? services.deps.node.CheckWritable() : Ok();
+  return options_.makes_objects ? services.deps.node.repositories().CheckWritable() : Ok();
 }
 
 Result<query::GitOutcome> ScratchRepository::Try(const Job& job, const query::Sink& output) {

@@ -52,7 +52,7 @@ class ServiceTest : public ::testing::Test {
                                           .scripts = &*scripts_})
                  .value();
     repository_ = world_.Create("team/tool").value();
-    access::AccessChanges changes = world_.node->ChangeAccess("test");
+    access::AccessChanges changes = world_.node->metadata().ChangeAccess("test");
     QUORATE_CHECK(
         changes.CreateUser({.name = "ann", .administrator = true, .token = "t"}).has_value());
     QUORATE_CHECK(changes.CreateUser({.name = "bob"}).has_value());

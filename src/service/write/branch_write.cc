@@ -215,7 +215,7 @@ Result<std::shared_ptr<ProposedCommit>> BranchWriter::Propose(const txn::Snapsho
                                                               const git::ObjectId& tip) {
   QUORATE_TRY(
       Authorize(services_.deps.node.access(), context_, Action::kPush, repository_->name()));
-  QUORATE_TRY(services_.deps.node.CheckWritable(*repository_));
+  QUORATE_TRY(services_.deps.node.repositories().CheckWritable(*repository_));
   CommitQueueSource source(queue_, repository_->objects().NewQuerySource());
   objects::DraftObjects objects(repository_->format(), source, services_.deps.files,
                                 fmt::format("{}/queued-{}", services_.options.views_directory,
@@ -313,7 +313,8 @@ BranchWriter::Attempt BranchWriter::PushOnce() {
 Status BranchWriter::NoteLostRace() {
   constexpr std::chrono::minutes kTimeout(5);
   ++races_lost_;
-  if (write_.gives_way && services_.deps.node.FindOtherLeader(*repository_) != nullptr) {
+  if (write_.gives_way &&
+      services_.deps.node.membership().FindOtherLeader(*repository_) != nullptr) {
     return Error(Code::kNotLeader, "another node leads the repository's group");
   }
   if (services_.deps.clock.Monotonic() - began_ > kTimeout) {

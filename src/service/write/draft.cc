@@ -86,7 +86,7 @@ Status DraftFile::Append(std::string_view bytes) {
 
 Status DraftFile::Spill() {
   const ServiceDeps& deps = draft_.worker().services().deps;
-  QUORATE_TRY(deps.node.CheckWritable(*draft_.repository()));
+  QUORATE_TRY(deps.node.repositories().CheckWritable(*draft_.repository()));
   if (path_.empty()) {
     path_ = fmt::format("{}/file-{}", QUORATE_TRY(draft_.objects().Scratch()), NextDraftNumber());
     file_ = QUORATE_TRY(deps.files.NewFile(path_));

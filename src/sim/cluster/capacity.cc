@@ -252,7 +252,7 @@ class CapacityRun::Player {
     deletion.commit = git::ObjectId::Zero(kFilledFormat);
     Insist("the junk is deleted", [&] { return Move(junk_, deletion); });
     const auto prune = [](const ServedRequest& at) -> Status {
-      QUORATE_TRY(at.life.node().Prune(*at.open, {.lfs_without_pointers = true}));
+      QUORATE_TRY(at.life.node().maintenance().Prune(*at.open, {.lfs_without_pointers = true}));
       QUORATE_TRY(at.open->transactions().SyncObjects());
       static_cast<void>(at.open->Repack({.everything = true}));
       return Ok();

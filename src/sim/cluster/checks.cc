@@ -19,7 +19,7 @@ bool HasMajority(const RunLog& log, const RunState::Nodes& nodes, const Simulate
   std::vector<std::vector<NodeId>> views;
   std::set<NodeId> intact;
   for (const auto& node : nodes) {
-    const auto partitions = node->life()->node().DescribePartitions();
+    const auto partitions = node->life()->node().admin().DescribePartitions();
     if (!partitions || log.IsChanging(node->name(), partition.value)) {
       return false;
     }
@@ -42,7 +42,7 @@ bool HasMajority(const RunLog& log, const RunState::Nodes& nodes, const Simulate
 }  // namespace
 
 std::size_t ReplicasOf(const RunState& place) {
-  return place.nodes().front()->life()->node().replicas();
+  return place.nodes().front()->life()->node().membership().replicas();
 }
 
 std::string FindUnrest(const RunState& place, const RunLog& log) {
@@ -58,14 +58,15 @@ std::string FindUnrest(const RunState& place, const RunLog& log) {
   for (const auto& node : place.nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
     // A node that has always been alone lists nobody.
-    if (std::max<std::size_t>(life->node().DescribeNodes().size(), 1) !=
+    if (std::max<std::size_t>(life->node().membership().DescribeNodes().size(), 1) !=
         size + place.read_replicas().size()) {
-      return fmt::format("{} knows {} nodes", node->name(), life->node().DescribeNodes().size());
+      return fmt::format("{} knows {} nodes", node->name(),
+                         life->node().membership().DescribeNodes().size());
     }
-    if (life->node().replicas() != wanted) {
+    if (life->node().membership().replicas() != wanted) {
       return node->name() + " knows another number of replicas";
     }
-    const auto partitions = life->node().DescribePartitions();
+    const auto partitions = life->node().admin().DescribePartitions();
     if (!partitions) {
       return node->name() + ": " + partitions.error().ToString();
     }
@@ -112,8 +113,8 @@ std::string FindNotCaughtUp(const RunState& place) {
     if (life == nullptr) {
       return node->name() + " does not run";
     }
-    const Status ready = life->node().CheckReady();
-    if (const Status both = ready ? life->node().CheckCaughtUp() : ready; !both) {
+    const Status ready = life->node().membership().CheckReady();
+    if (const Status both = ready ? life->node().membership().CheckCaughtUp() : ready; !both) {
       return node->name() + ": " + both.error().message();
     }
   }
@@ -124,7 +125,7 @@ std::string FindAwakeOrBehind(const RunState& place) {
   std::map<PartitionId, Lsn> applied;
   for (const auto& node : place.nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
-    const auto partitions = life->node().DescribePartitions();
+    const auto partitions = life->node().admin().DescribePartitions();
     if (!partitions || life->world().metrics.Value("quorate_partitions_open") > 0) {
       return node->name() + " has replicas that do not sleep";
     }
@@ -149,7 +150,7 @@ std::string FindDifference(RunState& place, SimulatedRepository& repository) {
     const Result<std::string> all = client.ReadAll(*life, repository);
     if (all) {
       readers.emplace(*all, node->name());
-      replicas += life->node().is_read_replica() ? 0 : 1;
+      replicas += life->node().membership().is_read_replica() ? 0 : 1;
     } else {
       trouble = node->name() + ": " + all.error().ToString();
     }

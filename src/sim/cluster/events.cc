@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "cluster/cluster_admin.h"
+#include "cluster/housekeeping/archive_wait.h"
 #include "sim/cluster/simulation_run.h"
 
 namespace quorate::sim {
@@ -189,7 +190,7 @@ void SimulationRun::MoveLeadership() {
   if (life == nullptr) {
     return;
   }
-  const auto partitions = life->node().DescribePartitions();
+  const auto partitions = life->node().admin().DescribePartitions();
   if (!partitions || partitions->empty()) {
     return;
   }
@@ -254,9 +255,10 @@ void SimulationRun::DeleteThrough(const SimulatedNode& node,
   }
   repository->state = State::kDeleting;
   errands_.emplace_back([this, life = std::move(life), repository]() mutable {
-    const Status archived = life->node().AwaitArchived(repository->name);  // As the server does.
+    const Status archived =
+        life->node().archive_wait().Await(repository->name);  // As the server does.
     const std::string name =
-        life->node().FindName(repository->partition).value_or(repository->name);
+        life->node().catalog().FindName(repository->partition).value_or(repository->name);
     const Status deleted = archived ? life->world().Delete(name) : archived;
     Tell(fmt::format("{} is deleted through {}: {}", repository->name, life->name(),
                      deleted ? "ok" : deleted.error().ToString()));
@@ -304,7 +306,7 @@ void SimulationRun::Prune() {
     for (int i = 0; pruned && i < kPrunings; ++i) {
       place_.Rouse(kPrunings);
       const Result<cluster::PruneReport> report =
-          life->node().Prune(**open, {.lfs_without_pointers = true});
+          life->node().maintenance().Prune(**open, {.lfs_without_pointers = true});
       objects += report ? report->objects : 0;
       pruned = report ? Ok() : Status(report.error());
       Pause(kPruningPause);

@@ -56,7 +56,7 @@ GreyCheck::Complaint GreyCheck::OnAnswer(NodeLife& through, Time begun,
 }
 
 GreyCheck::Complaint GreyCheck::CheckReadiness(NodeLife& life) const {
-  const Status ready = life.node().CheckContact();
+  const Status ready = life.node().membership().CheckContact();
   const bool bad = IsBad(life.node().id());
   if (bad && fault_.kind == GreyFault::Kind::kUnserved) {
     return ready ? Complaint(life.name() + " cannot serve, and is ready") : std::nullopt;

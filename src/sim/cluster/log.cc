@@ -101,7 +101,7 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
     line += fmt::format(" {}={}", field.key, field.value);
   }
   log_.Write(node_, line);
-  // The exception is the reason of Node::ReplaceReplica(), which the simulation run calls.
+  // The exception is the reason of ReplicaChecks::GiveUp(), which the simulation run calls.
   if (event == "replica fenced" && !log_.IsDamaged(node_) &&
       !(line.find("objects are missing or damaged") != std::string::npos &&
         log_.MayReplace(node_))) {

@@ -251,11 +251,12 @@ void SimulationRun::Forgive(const cluster::RecoveryPlan& plan) {
 
 void SimulationRun::DeleteLostAsAdvised(const std::string& advice, NodeLife& through) {
   for (const auto& repository : place_.repositories()) {
-    const auto name =
-        repository->is_lost ? through.node().FindName(repository->partition) : std::nullopt;
+    const auto name = repository->is_lost ? through.node().catalog().FindName(repository->partition)
+                                          : std::nullopt;
     if (name && advice.find("repo delete " + *name + " --force") != std::string::npos) {
       auto [done, answer] = cluster::World::Promise<Status>();
-      through.node().DeleteRepository(*name, std::move(done), cluster::WithoutMajority::kDelete);
+      through.node().repositories().Delete(*name, std::move(done),
+                                           cluster::WithoutMajority::kDelete);
       const Status deleted = answer.get();
       Tell(fmt::format("{} is deleted by force: {}", *name,
                        deleted ? "ok" : deleted.error().ToString()));

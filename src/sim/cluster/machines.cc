@@ -8,6 +8,7 @@
 #include <memory>
 
 #include "cluster/disk/local_records.h"
+#include "cluster/scrubbing/replica_checks.h"
 #include "cluster/testing/rot.h"
 #include "sim/cluster/simulation_run.h"
 
@@ -172,7 +173,7 @@ void SimulationRun::DamageReplica() {
   if (const auto open = life->world().Find(repository->name)) {
     Tell(fmt::format("{} finds damage in {}", node->name(), repository->name));
     log_.ExpectReplacement(node->name());
-    life->node().ReplaceReplica(**open);
+    life->node().replica_checks().GiveUp(**open);
   }
 }
 

@@ -86,7 +86,7 @@ void SimulationRun::RemoveLost() {
     if (!answer.get()) {
       return through.name() + " cannot read the catalog";
     }
-    for (const cluster::NodeDescription& one : life->node().DescribeNodes()) {
+    for (const cluster::NodeDescription& one : life->node().membership().DescribeNodes()) {
       const bool is_there = std::ranges::count(place_.nodes(), one.id, &SimulatedNode::id) > 0;
       if (one.peer_address == kWrongAddress ||
           (!is_there && half_joined_.contains(one.peer_address))) {
@@ -124,7 +124,7 @@ void SimulationRun::ExpectRemoval(NodeId id, const SimulatedNode& through) {
 
 void SimulationRun::ChangeReplicas() {
   if (const std::shared_ptr<NodeLife> life = AnyNode().life()) {
-    const bool has_five = life->node().replicas() == cluster::kReplicasMax;
+    const bool has_five = life->node().membership().replicas() == cluster::kReplicasMax;
     SetReplicas(life, has_five ? cluster::kDefaultReplicas : cluster::kReplicasMax);
   }
 }

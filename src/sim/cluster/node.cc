@@ -176,7 +176,7 @@ Status SimulatedNode::Start(const std::vector<std::string>& join) {
   configure_(options);
   QUORATE_TRY(FinishRecovery(*life));
   QUORATE_TRY(life->Open(targets_));
-  life->node().Announce(name_);
+  life->node().membership().Announce(name_);
   id_ = life->node().id();
   const std::lock_guard lock(mutex_);
   life_ = std::move(life);

@@ -75,7 +75,7 @@ void SimulationRun::ForkThrough(const SimulatedNode& node) {
       Work(slow);
       return transaction.StageKey(kForkedKey, std::nullopt, origin->name);
     };
-    const Status forked = life->node().Fork(
+    const Status forked = life->node().repositories().Fork(
         {.from = origin->name, .to = fork->name, .actor = "story", .stage_refs = stage});
     Tell(fmt::format("{} is forked from {} through {}: {}", fork->name, origin->name, life->name(),
                      forked ? "ok" : forked.error().ToString()));
@@ -127,7 +127,7 @@ void SimulationRun::PushBesidePrune() {
       });
       // In a large repository a plan takes time.
       const auto on_step = [&](std::string_view /*line*/) { Pause(plan_step); };
-      QUORATE_TRY(life->node().Prune(*open, {.on_step = on_step}));
+      QUORATE_TRY(life->node().maintenance().Prune(*open, {.on_step = on_step}));
       return Ok();
     };
     for (int round = 0; round < kRounds && !life->dead(); ++round) {
@@ -146,7 +146,7 @@ void SimulationRun::GiveOrders() {
   if (life == nullptr) {
     return;
   }
-  const std::vector<cluster::NodeDescription> nodes = life->node().DescribeNodes();
+  const std::vector<cluster::NodeDescription> nodes = life->node().membership().DescribeNodes();
   if (nodes.empty()) {
     return;
   }
@@ -179,7 +179,7 @@ void SimulationRun::EndDrains() {
         continue;
       }
       const std::shared_ptr<NodeLife> life = node->life();
-      for (const cluster::NodeDescription& one : life->node().DescribeNodes()) {
+      for (const cluster::NodeDescription& one : life->node().membership().DescribeNodes()) {
         if (one.drained) {
           static_cast<void>(life->node().admin().EndDrain(one.id));  // The next look tells.
           return fmt::format("node {} is drained", one.id.value);

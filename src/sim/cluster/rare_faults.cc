@@ -44,7 +44,7 @@ void SimulationRun::Isolate(const SimulatedNode& node) {
 void SimulationRun::ExpectNotToLead(SimulatedNode& node) {
   Eventually([&node] {
     const std::shared_ptr<NodeLife> life = node.life();
-    return life->node().meta().status().leading || !life->node().LedRepositories().empty()
+    return life->node().meta().status().leading || !life->node().repositories().ListLed().empty()
                ? node.name() + " still leads"
                : "";
   });

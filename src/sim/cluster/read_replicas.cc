@@ -22,7 +22,7 @@ std::string FindWrongHolding(RunState& place, NodeLife& life, SimulatedRepositor
                        read.error().ToString());
   }
   const std::vector<std::string>& hold = life.world().options.hold;
-  const std::string name = life.node().FindName(repository.partition).value_or("");
+  const std::string name = life.node().catalog().FindName(repository.partition).value_or("");
   const bool should = hold.empty() || std::ranges::count(hold, name) > 0;
   return client.ReadAll(life, repository).has_value() == should
              ? ""
@@ -164,7 +164,8 @@ void SimulationRun::CheckReadReplicasOnlyLearn() {
   };
   for (const auto& node : place_.all_nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
-    const auto groups = life ? life->node().DescribePartitions() : Error(Code::kUnavailable, "");
+    const auto groups =
+        life ? life->node().admin().DescribePartitions() : Error(Code::kUnavailable, "");
     if (groups && std::ranges::any_of(*groups, [&](const cluster::PartitionDescription& group) {
           return only_reads(group.leader) || std::ranges::any_of(group.voters, only_reads);
         })) {

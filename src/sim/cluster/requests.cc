@@ -75,7 +75,8 @@ class MemoryForwarder final : public service::Forwarder {
 
   // Returns the leader that the node knows. Nothing: it refuses the signed ticket.
   std::optional<NodeId> Accept(NodeLife& to, const std::string& ticket) const {
-    const std::optional<cluster::ReferredClient> redeemed = to.node().RedeemTicket(ticket);
+    const std::optional<cluster::ReferredClient> redeemed =
+        to.node().membership().RedeemTicket(ticket);
     const Result<service::RepositoryHandle> open = request_.find(to);
     if (!redeemed || !open || (*open)->partition() != redeemed->signed_for) {
       return std::nullopt;
@@ -183,7 +184,7 @@ Result<std::optional<git::ObjectId>> ServeLsRefs(const ServedRequest& request) {
 
 Status ServeUpload(const ServedRequest& request, const std::string& lfs_bytes) {
   cluster::Repository& open = *request.open;
-  QUORATE_TRY(request.life.node().CheckWritable(open));
+  QUORATE_TRY(request.life.node().repositories().CheckWritable(open));
   const auto receiver = open.objects().lfs().NewReceiver(Sha256(lfs_bytes), lfs_bytes.size());
   QUORATE_TRY(receiver->Write(lfs_bytes));
   std::vector<std::unique_ptr<objects::QuarantinedPack>> files;

@@ -12,7 +12,7 @@
 namespace quorate::sim {
 
 void SimulationRun::AddWebhook() {
-  const Status added = AnyNode().life()->node().ChangeAccess("story").AddWebhook(
+  const Status added = AnyNode().life()->node().metadata().ChangeAccess("story").AddWebhook(
       "receiver", {.url = "http://receiver.invalid/"});
   if (!added) {
     place_.Fail("the webhook is not added: " + added.error().ToString());

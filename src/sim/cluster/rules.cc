@@ -39,7 +39,7 @@ void SimulationRun::AddRule(const std::string& prefix) {
     const auto stage = [&](txn::Transaction& transaction) {
       return access::StagePrefixRules(transaction, prefix, access::kAllRulesBytesMax, edit);
     };
-    *is_acknowledged = life->node().ChangeAccess("story").Run(stage) && !life->dead();
+    *is_acknowledged = life->node().metadata().ChangeAccess("story").Run(stage) && !life->dead();
     life.reset();
   });
 }

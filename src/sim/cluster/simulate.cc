@@ -235,7 +235,7 @@ void SimulationRun::Begin() {
 void SimulationRun::AddQuota() {
   const std::uint64_t each = prng_.OneIn(2) ? 3000 : 1 << 30;
   Tell(fmt::format("each repository may use {} bytes", each));
-  const Status added = AnyNode().life()->node().ChangeAccess("story").SetQuota(
+  const Status added = AnyNode().life()->node().metadata().ChangeAccess("story").SetQuota(
       access::kEverything, {.total_bytes = 1ULL << 40, .each_bytes = each, .repositories = 1000});
   if (!added) {
     place_.Fail("the quota is not set: " + added.error().ToString());

@@ -16,7 +16,7 @@ constexpr std::chrono::seconds kTakeoverEnds(12);  // Or moves all that it can.
 constexpr int kCreatedDuringTakeover = 3;
 
 bool Lists(const SimulatedNode& through, NodeId id) {
-  return std::ranges::count(through.life()->node().DescribeNodes(), id,
+  return std::ranges::count(through.life()->node().membership().DescribeNodes(), id,
                             &cluster::NodeDescription::id) > 0;
 }
 

@@ -69,7 +69,8 @@ std::optional<ObjectFiles> ReadReplica(const SimulatedNode& node, PartitionId pa
   if (life == nullptr) {
     return std::nullopt;
   }
-  const Result<cluster::StoredRepository> stored = life->node().ReadStored(partition);
+  const Result<cluster::StoredRepository> stored =
+      life->node().repositories().ReadStored(partition);
   const auto info = stored ? stored->snapshot.FindRepository(stored->id) : stored.error();
   if (!info || !*info) {
     return std::nullopt;

@@ -33,7 +33,7 @@ constexpr std::chrono::milliseconds kUntilManifest(1500);
 std::string FindBehind(const RunState& place) {
   std::map<PartitionId, Lsn> applied;
   for (const auto& node : place.all_nodes()) {
-    const auto partitions = node->life()->node().DescribePartitions();
+    const auto partitions = node->life()->node().admin().DescribePartitions();
     if (!partitions) {
       return partitions.error().ToString();
     }

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/housekeeping/archive_wait.h"
 #include "git/config/import_marks.h"
 #include "service/commands/fork.h"
 #include "service/commands/transact.h"
@@ -206,7 +207,7 @@ void YearTeam::Delete() {
   const std::string name = AnyRepository().name;
   insist_(name + " is deleted", [&]() -> Status {
     const std::shared_ptr<NodeLife> life = AnyLife(place_.nodes());
-    QUORATE_TRY(life ? Unless(Code::kNotFound, life->node().AwaitArchived(name))
+    QUORATE_TRY(life ? Unless(Code::kNotFound, life->node().archive_wait().Await(name))
                      : Error(Code::kUnavailable, "no node runs"));
     return Unless(Code::kNotFound, life->world().Delete(name));
   });

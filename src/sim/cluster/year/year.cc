@@ -41,7 +41,8 @@ std::optional<std::chrono::microseconds> FindRunningTime(const RunState& place) 
   std::optional<std::chrono::microseconds> highest;
   for (const auto& node : place.all_nodes()) {
     if (const std::shared_ptr<NodeLife> life = node->life()) {
-      const Result<std::chrono::microseconds> passed = life->node().running_time().Passed();
+      const Result<std::chrono::microseconds> passed =
+          life->node().metadata().running_time.Passed();
       highest = passed ? std::max(highest, std::optional(*passed)) : highest;
     }
   }

@@ -1,4 +1,4 @@
-// Node::ChangeFormat(). A partition keeps its object format, so another partition takes over the name
+// RepositoryManager::ChangeFormat(). A partition keeps its object format, so another partition takes over the name
 // (docs/decisions/0088).
 #include <fmt/format.h>
 
@@ -20,9 +20,10 @@
 #include "cluster/common/replica_holds.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/housekeeping/fork_lfs_files.h"
+#include "cluster/housekeeping/object_tasks.h"
 #include "cluster/housekeeping/quotas.h"
-#include "cluster/internal/node_impl.h"
 #include "cluster/meta/interim_name.h"
+#include "cluster/repository_manager.h"
 #include "env/wait.h"
 #include "git/config/import_marks.h"
 #include "txn/blocking.h"
@@ -116,10 +117,10 @@ Status StageRemovalOfEmpty(txn::Transaction& transaction, const EmptyRepository&
 
 class FormatChange {
  public:
-  FormatChange(Node& node, ObjectTasks& tasks, Repository& former, git::ObjectFormat format,
-               const std::string& actor)
-      : node_(node),
-        tasks_(tasks),
+  FormatChange(RepositoryManager& repositories, const RepositoryManager::Deps& deps,
+               Repository& former, git::ObjectFormat format, const std::string& actor)
+      : repositories_(repositories),
+        deps_(deps),
         former_(former),
         format_(format),
         actor_(actor),
@@ -133,7 +134,7 @@ class FormatChange {
       return changed.error();
     }
     return HoldReplica(env::Await<Result<std::shared_ptr<Repository>>>(
-        [this](FindDone done) { node_.FindRepository(name_, std::move(done)); }));
+        [this](FindDone done) { repositories_.Find(name_, std::move(done)); }));
   }
 
  private:
@@ -165,15 +166,15 @@ class FormatChange {
               named.error().message(), name_, interim_name_));
     }
     // Until the next survey, the push would find the files of the former repository in its quotas.
-    if (!empty.lfs_files.empty() && !node_.quotas().LimitsOf(successor).empty()) {
-      node_.quotas().Survey();
+    if (!empty.lfs_files.empty() && !deps_.quotas.LimitsOf(successor).empty()) {
+      deps_.quotas.Survey();
     }
     return Ok();
   }
 
   // Former names and mirrors would go with the partition, and a fork would lose its origin.
   Status CheckCatalogAllows() {
-    const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node_.meta()));
+    const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta));
     const std::optional<CatalogRecord> record = QUORATE_TRY(ReadRecord(meta, name_));
     if (!record || record->partition != former_.partition()) {
       return ChangedDuringFormatChange();
@@ -191,13 +192,14 @@ class FormatChange {
     options.default_branch = empty.default_branch;
     // These nodes can link the LFS files.
     if (std::vector<NodeId> voters = NodesOf(former_.transactions().members().voters);
-        voters.size() > 1 && std::ranges::count(voters, node_.id()) > 0) {
+        voters.size() > 1 && std::ranges::count(voters, deps_.metadata.self) > 0) {
       options.members = std::move(voters);
     }
-    std::shared_ptr<Repository> successor = QUORATE_TRY(node_.CreateHidden(std::move(options)));
+    std::shared_ptr<Repository> successor =
+        QUORATE_TRY(repositories_.CreateHidden(std::move(options)));
     const PartitionId partition = successor->partition();
     const Status filled = Fill(*successor, empty);
-    QUORATE_TRY(node_.FinishHidden(std::move(successor), filled));
+    QUORATE_TRY(repositories_.FinishHidden(std::move(successor), filled));
     return partition;
   }
 
@@ -209,7 +211,8 @@ class FormatChange {
       return transaction.StageKey(std::string(kHeadChoiceKey), std::nullopt, empty.head_choice);
     };
     QUORATE_TRY(txn::RunTransaction(successor.transactions(), {.actor = actor_}, stage));
-    return LinkLfsFiles(tasks_, former_, empty.lfs_files, successor, actor_, node_.wall_clock());
+    return LinkLfsFiles(deps_.object_tasks, former_, empty.lfs_files, successor, actor_,
+                        deps_.metadata.wall_clock);
   }
 
   // The name keeps its grants, webhooks and scripts, and the interim name does not become a former one.
@@ -221,18 +224,19 @@ class FormatChange {
     Status named = Ok();
     env::RetryUntil(Patience(), [&] {
       named = txn::StatusOf(txn::RunTransaction(
-          node_.meta(), {.actor = actor_, .isolation = txn::Isolation::kSerializable}, stage));
+          deps_.metadata.meta, {.actor = actor_, .isolation = txn::Isolation::kSerializable},
+          stage));
       // The former partition's leader may be the one that frees the name.
       return named || named.error().code() != Code::kAlreadyExists;
     });
-    node_.ShareAccess();
+    deps_.metadata.ShareAccess();
     return named;
   }
 
   // After a failure, the leader frees the name of a removed repository, and a successor stays as an ordinary one.
   void Delete(const std::string& name, PartitionId partition) {
     static_cast<void>(env::Await<Status>([&](Callback<Status> done) {
-      node_.DeleteRepository(name, std::move(done), WithoutMajority::kRefuse, partition);
+      repositories_.Delete(name, std::move(done), WithoutMajority::kRefuse, partition);
     }));
   }
 
@@ -244,7 +248,7 @@ class FormatChange {
 
   bool AwaitOtherSuccessor() {
     return env::RetryUntil(Patience(), [this] {
-      const Result<txn::Snapshot> meta = txn::AwaitSnapshot(node_.meta());
+      const Result<txn::Snapshot> meta = txn::AwaitSnapshot(deps_.metadata.meta);
       const auto record = meta ? ReadRecord(*meta, name_) : meta.error();
       return record && record->has_value() && (*record)->partition != former_.partition();
     });
@@ -252,11 +256,11 @@ class FormatChange {
 
   env::RetryOptions Patience() const {
     return {.pause = std::chrono::milliseconds(50),
-            .timeout = node_.meta().pace().Extend(kNameHandOverTimeout)};
+            .timeout = deps_.metadata.meta.pace().Extend(kNameHandOverTimeout)};
   }
 
-  Node& node_;
-  ObjectTasks& tasks_;
+  RepositoryManager& repositories_;
+  const RepositoryManager::Deps& deps_;
   Repository& former_;
   const git::ObjectFormat format_;
   const std::string& actor_;
@@ -267,10 +271,10 @@ class FormatChange {
 
 }  // namespace
 
-Result<std::shared_ptr<Repository>> Node::ChangeFormat(Repository& repository,
-                                                       git::ObjectFormat format,
-                                                       const std::string& actor) {
-  return FormatChange(*this, impl_->object_tasks(), repository, format, actor).Run();
+Result<std::shared_ptr<Repository>> RepositoryManager::ChangeFormat(Repository& repository,
+                                                                    git::ObjectFormat format,
+                                                                    const std::string& actor) {
+  return FormatChange(*this, deps_, repository, format, actor).Run();
 }
 
 }  // namespace quorate::cluster

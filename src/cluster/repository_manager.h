@@ -1,0 +1,127 @@
+// RepositoryManager finds, creates, forks, deletes and lists the repositories of the cluster through this node. The first
+// request for a repository opens its partition. README.md has the steps of a creation and a deletion.
+//
+// Safe from any thread. Callbacks run on the core pool, on no particular strand, and must not block.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/callback.h"
+#include "cluster/common/descriptions.h"
+#include "cluster/common/repository.h"
+#include "cluster/maintenance.h"
+
+namespace quorate::cluster {
+
+class DiskGuard;
+class LiveRecovery;
+class Partition;
+class Quotas;
+class Repositories;
+class Scrubber;
+class TaskGroup;
+class UnfinishedNames;
+
+// kInvalidArgument unless `branch` is a full name below refs/heads/ that clones can store.
+Status CheckDefaultBranch(const std::string& branch);
+
+class RepositoryManager {
+ public:
+  // All outlive it.
+  struct Deps {
+    const Metadata& metadata;
+    const Membership& membership;
+    const DiskGuard& disks;
+    const LiveRecovery& recovery;
+    Maintenance& maintenance;
+    const Partition& meta;
+    Catalog& catalog;
+    Repositories& repositories;
+    UnfinishedNames& unfinished;
+    ObjectTasks& object_tasks;
+    Quotas& quotas;
+    const Scrubber& scrubber;
+    TaskGroup& lookups;  // Node::Stop() waits for them.
+    OtherNodes* others;  // Null for a node that stands alone.
+  };
+
+  explicit RepositoryManager(const Deps& deps) : deps_(deps) {}
+
+  // Also by a former name, like all calls that take the name of an existing repository, except for Delete().
+  // kNotFound, kUnavailable (stopping), kCorruption (its replica is fenced), kResourceExhausted
+  // (too many are open, or too many wait for this one).
+  void Find(const std::string& name, FindDone done);
+  // The repository if it is open and serves, at once; else null, and Find() knows more.
+  std::shared_ptr<Repository> FindOpen(const std::string& name);
+  // The repository is usable when `done` gets it. kAlreadyExists (also for a former name, and while the old one is still
+  // being deleted), kInvalidArgument, kResourceExhausted (disk almost full), as above, and like Membership::CheckDisksServe().
+  void Create(CreateRepositoryOptions options, FindDone done);
+  // The caller is done with a repository, and changed nothing. One that was created with
+  // `removed_if_unchanged`, that nothing has changed since, and that has no other user is removed;
+  // then `done` runs after that. If it has other users it is removed when they are gone, unless one
+  // of them changes it. Requests for its name that come meanwhile wait, and find none.
+  void ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done);
+  // Its name is free and its data gone when `done` runs. kNotFound. After another error it may be
+  // half gone: then nobody finds it any more, and deleting it again, or a restart, finishes that.
+  // kUnavailable: its group has no majority. kConflict: `meant` is given, and no longer has this name.
+  void Delete(std::string name, Callback<Status> done,
+              WithoutMajority without_majority = WithoutMajority::kRefuse,
+              std::optional<PartitionId> meant = std::nullopt);
+
+  // Makes a repository with the objects and references of another one. Costs no space, whatever its size. Fails like
+  // Create() and Find(). Blocks.
+  Status Fork(const ForkOptions& options);
+  // Creates a repository that only the caller can use, until it calls FinishHidden(). If this node is lost before that,
+  // the repository is removed. Fails like Create(). Blocks.
+  Result<std::shared_ptr<Repository>> CreateHidden(CreateRepositoryOptions options);
+  // Lets clients find the repository, or removes it and returns the error in `filled`. Blocks.
+  Status FinishHidden(std::shared_ptr<Repository> repository, const Status& filled);
+  // Replaces a repository that has at most LFS files with one of another object format. Returns the repository that has
+  // the name afterwards, which another caller may have made. kInvalidArgument: a user has chosen the format, or has
+  // changed anything else. Also fails like Create(). No failure or crash loses a file. Blocks.
+  Result<std::shared_ptr<Repository>> ChangeFormat(Repository& repository, git::ObjectFormat format,
+                                                   const std::string& actor);
+  // Frees a name that an unfinished fork, a hidden repository or a deletion occupies. Blocks.
+  Status RemoveUnfinished(const std::string& name);
+
+  // In the order of names. What is being created or deleted is not among them.
+  Result<std::vector<RepositoryDescription>> List() const;
+  // The next `count` of them in the order of partitions, or fewer at the end.
+  std::vector<RepositoryDescription> ListAfter(PartitionId after, std::size_t count) const;
+  // Those that are open and led here. Does not keep them open.
+  std::vector<LedRepository> ListLed() const;
+  // All that are open, with the newest entry that each has applied.
+  std::map<PartitionId, Lsn> ListOpen() const;
+  // The open repositories that may be in no node's ListLed(), because their leader is changing.
+  std::vector<PartitionId> ListElecting() const;
+  // Returns at least the repositories that were closed since the last call with this cursor. A cursor begins at 0.
+  std::vector<PartitionId> ClosedSince(std::uint64_t& cursor,
+                                       Closings which = Closings::kLedHere) const;
+  // What this node has applied of a repository. Does not open it. kNotFound. Blocks.
+  Result<StoredRepository> ReadStored(const std::string& name) const;
+  Result<StoredRepository> ReadStored(PartitionId partition) const;
+
+  // Fails while pushes must be refused: a disk is almost full, or the cluster is being recovered. Cheap.
+  Status CheckWritable() const;
+  // Also fails if too few voters of the repository have space.
+  Status CheckWritable(Repository& repository) const;
+  // Checks a write that only deletes so many references, and so may use a part of the disk's reserve.
+  Status CheckMayDelete(std::size_t references) const;
+  // The bytes that may be written before pushes are refused. Blocks.
+  std::uint64_t SpareBytes() const;
+
+ private:
+  void LookFor(const std::string& name, Callback<Status> then);
+  void FindKnown(const std::string& name, const Status& current, FindDone done);
+  Status MakeFork(const ForkOptions& options);
+  Status RevealOrRemove(std::shared_ptr<Repository> repository, const Status& filled);
+
+  const Deps deps_;
+};
+
+}  // namespace quorate::cluster

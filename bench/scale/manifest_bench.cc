@@ -203,7 +203,7 @@ class ManifestBench {
   }
 
   void MeasureReaders() {
-    archive::TrialIndex trials(node_);
+    archive::TrialIndex trials(node_.metadata());
     const auto summarize = [&] { QUORATE_CHECK(trials.Summarize(host_.wall.Now())); };
     result_["first_trial_summary"] = MeasureOnce(summarize);
     result_["trial_summary_ms"] = Measure(kChanges, [&](std::uint64_t) { summarize(); });
@@ -224,9 +224,9 @@ class ManifestBench {
   LoneNode host_;
   cluster::Node& node_ = *host_.node;
   archive::ArchiveFiles files_;
-  archive::ArchiveIdentity identity_{{files_, node_, host_.random, host_.logger, {}}};
-  archive::Tenure tenure_{{files_, identity_, node_, host_.clock, host_.logger, {}}};
-  archive::ServerWriter writer_{{tenure_, node_, host_.clock, {}}};
+  archive::ArchiveIdentity identity_{{files_, node_.metadata(), host_.random, host_.logger, {}}};
+  archive::Tenure tenure_{{files_, identity_, node_.metadata(), host_.clock, host_.logger, {}}};
+  archive::ServerWriter writer_{{tenure_, node_.metadata(), node_.repositories(), host_.clock, {}}};
   nlohmann::json result_;
 };
 

@@ -23,9 +23,9 @@ constexpr std::chrono::seconds kOpeningTimeout(2);
 // Of a repository that needs nothing of this node until the node leads it again.
 constexpr FollowProgress kFinished{.seen = Lsn{std::numeric_limits<std::uint64_t>::max()}};
 
-Result<std::shared_ptr<cluster::Repository>> AwaitRepository(cluster::Node& node,
-                                                             const std::string& name) {
-  const auto find = [&](auto done) { node.repositories().Find(name, std::move(done)); };
+Result<std::shared_ptr<cluster::Repository>> AwaitRepository(
+    cluster::RepositoryManager& repositories, const std::string& name) {
+  const auto find = [&](auto done) { repositories.Find(name, std::move(done)); };
   return env::Await<Result<std::shared_ptr<cluster::Repository>>>({.timeout = kOpeningTimeout},
                                                                   find)
       .value_or(Error(Code::kUnavailable, "the repository is still being opened"));
@@ -93,12 +93,12 @@ Status FollowLoop::BeginRound() {
 
 // None for a repository that was deleted.
 std::vector<std::string> FollowLoop::NamesFor(PartitionId partition) const {
-  const std::optional<std::string> repository = deps_.node.catalog().FindName(partition);
+  const std::optional<std::string> repository = deps_.metadata.catalog.FindName(partition);
   return repository ? follower_.NamesFor(*repository) : std::vector<std::string>();
 }
 
 void FollowLoop::NoteClosed() {
-  for (const PartitionId repository : deps_.node.repositories().ClosedSince(closed_cursor_)) {
+  for (const PartitionId repository : deps_.repositories.ClosedSince(closed_cursor_)) {
     for (const std::string& name : NamesFor(repository)) {
       const MutexLock lock(mutex_);
       Progress& progress = progress_[{repository, name}];
@@ -109,7 +109,7 @@ void FollowLoop::NoteClosed() {
 
 // A pause that began in the future began under a wrong clock.
 bool FollowLoop::IsPauseOver(const Progress& progress) const {
-  return deps_.node.wall_clock().HasPassed(
+  return deps_.metadata.wall_clock.HasPassed(
       progress.noted, std::chrono::seconds(progress.at.next_unix) - progress.noted);
 }
 
@@ -120,7 +120,7 @@ bool FollowLoop::IsDue(const Progress& progress, bool changed) const {
 
 std::set<FollowLoop::Work> FollowLoop::BeginLed() {
   std::set<Work> led;
-  for (const cluster::LedRepository& repository : deps_.node.repositories().ListLed()) {
+  for (const cluster::LedRepository& repository : deps_.repositories.ListLed()) {
     for (const std::string& name : follower_.NamesFor(repository.name)) {
       const Work& work = *led.emplace(repository.partition, name).first;
       const MutexLock lock(mutex_);
@@ -155,7 +155,7 @@ void FollowLoop::BeginOthers(const std::set<Work>& led) {
 
 // A node that ended had perhaps not dealt with everything, and nobody may use the repository for a while.
 void FollowLoop::FindAll(const std::function<bool(const std::string& name)>& wanted) {
-  const auto known = deps_.node.repositories().List();
+  const auto known = deps_.repositories.List();
   for (const auto& repository : known ? *known : std::vector<cluster::RepositoryDescription>()) {
     if (std::ranges::any_of(follower_.NamesFor(repository.name), wanted)) {
       to_open_.insert(repository.partition);
@@ -208,7 +208,7 @@ void FollowLoop::Finish(const Work& work, const Result<FollowProgress>& done, bo
   Progress& after = progress_[work];
   after.running = false;
   after.at = done ? *done : FollowProgress{.next_unix = Now() + kPauseAfterError};
-  after.noted = deps_.node.wall_clock().Now();
+  after.noted = deps_.metadata.wall_clock.Now();
   after.unfinished = after.closed || after.at.seen == Lsn{};
   after.must_open = after.must_open || (must_open && !done);
   if (done) {
@@ -216,20 +216,20 @@ void FollowLoop::Finish(const Work& work, const Result<FollowProgress>& done, bo
   } else if (!IsRoutine(done.error().code()) && after.failure != done.error().message()) {
     after.failure = done.error().message();
     deps_.logger.Warn("cannot follow the changes of a repository",
-                      {{"repository", deps_.node.catalog().FindName(work.first).value_or("")},
+                      {{"repository", deps_.metadata.catalog.FindName(work.first).value_or("")},
                        {"follower", work.second},
                        {"reason", after.failure}});
   }
 }
 
 Result<FollowProgress> FollowLoop::Follow(const Work& work) {
-  const std::optional<std::string> repository = deps_.node.catalog().FindName(work.first);
+  const std::optional<std::string> repository = deps_.metadata.catalog.FindName(work.first);
   return repository ? follower_.Follow(*repository, work.second) : kFinished;
 }
 
 // If the stored state cannot be validated, opening the repository shows why.
 Result<FollowProgress> FollowLoop::FollowClosed(const Work& work) {
-  if (const auto stored = deps_.node.repositories().ReadStored(work.first); stored && !stopping_) {
+  if (const auto stored = deps_.repositories.ReadStored(work.first); stored && !stopping_) {
     const Result<std::optional<std::int64_t>> due = follower_.FindDue(*stored, work.second);
     if (due && !due->has_value()) {
       return kFinished;
@@ -243,7 +243,7 @@ Result<FollowProgress> FollowLoop::FollowClosed(const Work& work) {
 
 // A replica may lack later changes. Then the node of a replica that has them finds them.
 Result<FollowProgress> FollowLoop::FollowAfterStart(const Work& work) {
-  if (const auto stored = deps_.node.repositories().ReadStored(work.first);
+  if (const auto stored = deps_.repositories.ReadStored(work.first);
       stored && !stored->has_unapplied && follower_.StoresProgressInRepository()) {
     if (const auto due = follower_.FindDue(*stored, work.second); due && !due->has_value()) {
       return kFinished;
@@ -257,11 +257,11 @@ Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
   if (stopping_) {
     return FollowProgress{};
   }
-  const std::optional<std::string> name = deps_.node.catalog().FindName(work.first);
+  const std::optional<std::string> name = deps_.metadata.catalog.FindName(work.first);
   if (!name) {
     return kFinished;
   }
-  const auto repository = AwaitRepository(deps_.node, *name);
+  const auto repository = AwaitRepository(deps_.repositories, *name);
   if (repository && (*repository)->partition() != work.first) {
     return Error(Code::kUnavailable, "the name has gone to another repository");
   }
@@ -272,7 +272,8 @@ Result<FollowProgress> FollowLoop::OpenAndFollow(const Work& work) {
     return lasts ? kFinished : Result<FollowProgress>(Error(error));
   }
   // Only its leader puts a group to sleep, so the loop of that node learns of it.
-  if (cluster::AwaitLeader((*repository)->transactions(), deps_.node.id()) != deps_.node.id()) {
+  if (cluster::AwaitLeader((*repository)->transactions(), deps_.metadata.self) !=
+      deps_.metadata.self) {
     return kFinished;
   }
   QUORATE_TRY(txn::AwaitSnapshot((*repository)->transactions()));  // Until the log is applied.

@@ -28,7 +28,8 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "changefeed/receiver_queues.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/strand.h"
@@ -68,7 +69,8 @@ class FollowLoop {
  public:
   // All outlive it.
   struct Deps {
-    cluster::Node& node;
+    const cluster::Metadata& metadata;
+    cluster::RepositoryManager& repositories;
     env::StrandPool& pool;  // May block.
     env::Timers& timers;
     env::Logger& logger;
@@ -117,7 +119,7 @@ class FollowLoop {
   Result<FollowProgress> FollowClosed(const Work& work);
   Result<FollowProgress> FollowAfterStart(const Work& work);
   Result<FollowProgress> OpenAndFollow(const Work& work);
-  std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
+  std::int64_t Now() const { return deps_.metadata.wall_clock.NowSeconds(); }
 
   Follower& follower_;
   const Deps deps_;

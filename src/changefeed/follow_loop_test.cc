@@ -40,10 +40,13 @@ class FollowLoopTest : public ::testing::Test, public Follower {
 
   // Runs the loop until `condition` holds. The clock runs fast, so pauses end at once.
   bool RunUntil(const std::function<bool()>& condition) {
-    FollowLoop loop(
-        *this,
-        {.node = *world_.node, .pool = pool_, .timers = world_.timers, .logger = world_.logger},
-        {.total = 2, .per_receiver = 1});
+    FollowLoop loop(*this,
+                    {.metadata = world_.node->metadata(),
+                     .repositories = world_.node->repositories(),
+                     .pool = pool_,
+                     .timers = world_.timers,
+                     .logger = world_.logger},
+                    {.total = 2, .per_receiver = 1});
     loop.Start();
     int minutes = 0;
     return Eventually([&] {

@@ -15,14 +15,14 @@ void ConnectionGate::Stop() {
 }
 
 bool ConnectionGate::Admits() const {
-  return !is_unready_ || node_.membership().CheckContact() || !quarantines_.IsEmpty();
+  return !is_unready_ || membership_.CheckContact() || !quarantines_.IsEmpty();
 }
 
 void ConnectionGate::Watch(net::Listener& listener) {
   constexpr std::chrono::milliseconds kPeriod(200);
   constexpr int kFailuresMax = 3;  // A process that was paused needs a moment to notice its leader.
   for (int failures = 0; !stop_.Wait({.timeout = kPeriod});) {
-    const Status contact = node_.membership().CheckContact();
+    const Status contact = membership_.CheckContact();
     failures = contact ? 0 : std::min(failures + 1, kFailuresMax);
     const bool is_unready = failures == kFailuresMax;
     const bool has_changed = is_unready_.exchange(is_unready) != is_unready;

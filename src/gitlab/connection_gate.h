@@ -7,7 +7,7 @@
 
 #include <atomic>
 
-#include "cluster/node.h"
+#include "cluster/membership.h"
 #include "env/logger.h"
 #include "env/thread.h"
 #include "env/wait.h"
@@ -19,8 +19,9 @@ namespace quorate::gitlab {
 class ConnectionGate {
  public:
   // All outlive it.
-  ConnectionGate(const cluster::Node& node, const Quarantines& quarantines, env::Logger& logger)
-      : node_(node), quarantines_(quarantines), logger_(logger) {}
+  ConnectionGate(const cluster::Membership& membership, const Quarantines& quarantines,
+                 env::Logger& logger)
+      : membership_(membership), quarantines_(quarantines), logger_(logger) {}
 
   // Watches on a thread of its own, because a hung disk may take those of every pool.
   void Start(net::Listener& listener);
@@ -33,7 +34,7 @@ class ConnectionGate {
  private:
   void Watch(net::Listener& listener);
 
-  const cluster::Node& node_;
+  const cluster::Membership& membership_;
   const Quarantines& quarantines_;
   env::Logger& logger_;
   std::atomic<bool> is_unready_{false};

@@ -238,8 +238,9 @@ Awaitable<Result<CallStatus>> Dispatcher::Route(Request& request) {
                    rpc_.name.ends_with("/PruneUnreachableObjects"),
       .node_stops = is_late_write_ || (is_repeat_ && backend_.stopping)};
   const bool is_status = rpc_.name.starts_with("ServerService/");
-  const Status here =
-      is_status || names_quarantine() ? Ok() : service::CheckServesHere(deps_.node, needs);
+  const Status here = is_status || names_quarantine()
+                          ? Ok()
+                          : service::CheckServesHere(deps_.node.membership(), needs);
   if (!here) {
     const bool asks_all = failed_.empty();
     const Result<NodeId> node = co_await FindOtherNode(needs.replica_of, here.error());
@@ -299,7 +300,8 @@ Status Dispatcher::ParseTarget(std::string_view message) {
 
 Awaitable<Status> Dispatcher::PrepareStorage() {
   auto ensure = [this] {
-    return EnsureStorage(deps_.node, backend_.random, target_.storage_name());
+    return EnsureStorage(deps_.node.metadata(), deps_.node.repositories(), backend_.random,
+                         target_.storage_name());
   };
   const Status ensured = co_await net::OnPool(deps_.commands, ensure);
   if (!ensured) {

@@ -110,7 +110,12 @@ Outbox::Outbox(const service::ServiceDeps& deps, const GitLabOptions& options, R
                                      {})),
       lost_(deps.metrics.GetCounter("quorate_gitlab_lost_notices_total",
                                     "Writes whose /post_receive GitLab has failed twice.", {})),
-      loop_(*this, {.node = deps.node, .pool = pool, .timers = deps.timers, .logger = deps.logger},
+      loop_(*this,
+            {.metadata = deps.node.metadata(),
+             .repositories = deps.node.repositories(),
+             .pool = pool,
+             .timers = deps.timers,
+             .logger = deps.logger},
             {.total = kThreads / 2}) {
 }
 

@@ -67,7 +67,7 @@ class GitLabServer::Impl {
                    .ready = deps_.ready};
   const std::shared_ptr<Fingerprint> fingerprint_ = std::make_shared<Fingerprint>();
   std::shared_ptr<net::CertificateWatch> certificate_;  // Null without TLS.
-  ConnectionGate gate_{node_deps_.node, quarantines_, node_deps_.logger};
+  ConnectionGate gate_{node_deps_.node.membership(), quarantines_, node_deps_.logger};
   std::unique_ptr<net::Listener> listener_;  // Declared last: its threads use all other members.
 };
 

@@ -23,9 +23,10 @@ std::string NewFilesystemId(env::Random& random) {
                      high & 0xfffU, low >> 52U, low & 0xffff'ffff'ffffU);
 }
 
-Status CheckPrefixIsUnused(const cluster::Node& node, const std::string& storage) {
+Status CheckPrefixIsUnused(const cluster::RepositoryManager& repositories,
+                           const std::string& storage) {
   const std::string prefix = PrefixOf(storage);
-  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(node.repositories().List())) {
+  for (const cluster::RepositoryDescription& repository : QUORATE_TRY(repositories.List())) {
     if (repository.name.starts_with(prefix)) {
       return Error(Code::kConflict,
                    fmt::format("the storage {} needs all names below {}, but the repository {} "
@@ -38,27 +39,28 @@ Status CheckPrefixIsUnused(const cluster::Node& node, const std::string& storage
 
 }  // namespace
 
-Status EnsureStorage(cluster::Node& node, env::Random& random, const std::string& storage) {
+Status EnsureStorage(const cluster::Metadata& metadata, cluster::RepositoryManager& repositories,
+                     env::Random& random, const std::string& storage) {
   const std::string key =
       access::Key{.kind = access::Key::Kind::kStorage, .first = storage}.Encode();
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     if (QUORATE_TRY(transaction.FindKey(key))) {
       return transaction.Abort();
     }
-    if (Status unused = CheckPrefixIsUnused(node, storage); !unused) {
+    if (Status unused = CheckPrefixIsUnused(repositories, storage); !unused) {
       // Another call may have created the storage and a repository since the snapshot.
-      return node.access().IsInStorage(PrefixOf(storage) + "any") ? transaction.Abort() : unused;
+      return metadata.access.IsInStorage(PrefixOf(storage) + "any") ? transaction.Abort() : unused;
     }
     return transaction.StageKey(key, std::nullopt, NewFilesystemId(random));
   };
   const Status created =
-      txn::StatusOf(txn::RunTransaction(node.meta(), {.actor = "gitlab:"}, stage));
+      txn::StatusOf(txn::RunTransaction(metadata.meta, {.actor = "gitlab:"}, stage));
   if (!created &&
       created.error().code() == Code::kOutcomeUnknown) {  // The call itself has done nothing yet.
     return Error(Code::kUnavailable, created.error().message());
   }
   QUORATE_TRY(created);
-  node.metadata().ShareAccess();  // No node may show the first repository to everybody.
+  metadata.ShareAccess();  // No node may show the first repository to everybody.
   return Ok();
 }
 

@@ -4,7 +4,8 @@
 #include <string>
 
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 #include "env/random.h"
 
 namespace quorate::gitlab {
@@ -12,6 +13,7 @@ namespace quorate::gitlab {
 // Makes the record unless it exists, and returns when this node knows it. Blocks.
 //   kConflict      other repositories have names that begin like those of the storage
 //   kUnavailable   the cluster has no majority
-Status EnsureStorage(cluster::Node& node, env::Random& random, const std::string& storage);
+Status EnsureStorage(const cluster::Metadata& metadata, cluster::RepositoryManager& repositories,
+                     env::Random& random, const std::string& storage);
 
 }  // namespace quorate::gitlab

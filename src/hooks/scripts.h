@@ -23,7 +23,7 @@
 
 #include "access/access_table.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/common/repository.h"
 #include "env/child.h"
 #include "env/file_system.h"
 #include "env/strand.h"

@@ -13,7 +13,7 @@
 #include "access/records.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/common/repository.h"
 #include "env/wall_clock.h"
 #include "txn/snapshot.h"
 #include "txn/transaction.h"

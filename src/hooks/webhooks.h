@@ -62,7 +62,11 @@ class Webhooks final : public changefeed::Follower {
         deps_(deps),
         sender_(options_.allowed, deps.clock, deps.metrics, deps.send),
         loop_(*this,
-              {.node = deps.node, .pool = deps.pool, .timers = deps.timers, .logger = deps.logger},
+              {.metadata = deps.node.metadata(),
+               .repositories = deps.node.repositories(),
+               .pool = deps.pool,
+               .timers = deps.timers,
+               .logger = deps.logger},
               {.total = kThreads - 1, .per_receiver = 8}) {}
 
   void Start() { loop_.Start(); }

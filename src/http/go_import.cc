@@ -24,13 +24,13 @@ bool IsImportText(std::string_view text) {
          text.find_first_not_of(kAllowed) == std::string_view::npos;
 }
 
-std::string_view FindRoot(cluster::Node& node, const service::RequestContext& context,
+std::string_view FindRoot(const cluster::Metadata& metadata, const service::RequestContext& context,
                           std::string_view path) {
   for (std::size_t end = path.size(); end != std::string_view::npos && end > 0;
        end = path.rfind('/', end - 1)) {
     const std::string name(path.substr(0, end));
-    if (node.catalog().Knows(name) &&
-        service::Authorize(node.access(), context, service::Action::kRead, name)) {
+    if (metadata.catalog.Knows(name) &&
+        service::Authorize(metadata.access, context, service::Action::kRead, name)) {
       return path.substr(0, end);
     }
   }
@@ -55,7 +55,8 @@ Awaitable<void> SendGoImport(const Frontend& frontend, Exchange& exchange, std::
   if (!context) {
     co_return co_await SendError(exchange, context.error());
   }
-  const std::string_view root = FindRoot(frontend.services.deps.node, *context, path.substr(1));
+  const std::string_view root =
+      FindRoot(frontend.services.deps.node.metadata(), *context, path.substr(1));
   const std::string page = fmt::format(
       R"(<!doctype html><html><head><meta name="go-import" content="{0}/{2} git {1}/{2}.git"></head></html>)"
       "\n",

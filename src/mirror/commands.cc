@@ -48,10 +48,10 @@ Status ChangeMirrors(const Subject& subject, Action action, const std::string& w
 }
 
 Result<access::Mirror> FindNamed(const Subject& subject, const std::string& name) {
-  cluster::Node& node = subject.services.deps.node;
+  const cluster::Metadata& metadata = subject.services.deps.node.metadata();
   QUORATE_TRY(AuthorizeSubject(subject, Action::kManageMirrors));
-  QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
-  const auto mirrors = node.access().MirrorsOf(subject.repository.name());
+  QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
+  const auto mirrors = metadata.access.MirrorsOf(subject.repository.name());
   const auto found =
       std::ranges::find(*mirrors, QUORATE_TRY(access::ParseName(name)), &access::Mirror::name);
   if (found == mirrors->end()) {
@@ -98,9 +98,9 @@ Status ClaimUrl(const Subject& subject, access::Mirror& mirror) {
 
 // This check precedes DetachAgreement(), so that a refused command changes nothing.
 Status CheckFitsWithStored(const Subject& subject, const access::Mirror& mirror) {
-  cluster::Node& node = subject.services.deps.node;
-  QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
-  std::vector<access::Mirror> others = *node.access().MirrorsOf(subject.repository.name());
+  const cluster::Metadata& metadata = subject.services.deps.node.metadata();
+  QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
+  std::vector<access::Mirror> others = *metadata.access.MirrorsOf(subject.repository.name());
   std::erase_if(others, [&mirror](const access::Mirror& one) { return one.id == mirror.id; });
   return CheckFitsWith(others, mirror);
 }
@@ -108,7 +108,8 @@ Status CheckFitsWithStored(const Subject& subject, const access::Mirror& mirror)
 Description DescribeStored(const Subject& subject, const access::Mirror& mirror) {
   Description stored = DescriptionOf(subject.repository.name(), mirror);
   Outcome& outcome = stored.status.outcome;
-  outcome.warning = StoredWarningOf(subject.services.deps.node, stored.repository, mirror);
+  outcome.warning =
+      StoredWarningOf(subject.services.deps.node.repositories(), stored.repository, mirror);
   const Result<service::RemoteAccess> access = service::AccessOf({.url = mirror.url});
   if (access &&
       hooks::WarningFor(UrlOfEndpoint(access->endpoint), subject.services.options.webhook_hosts)) {
@@ -135,7 +136,8 @@ Result<RunStatus> AwaitRun(const Subject& subject, const Order& order,
   NodeId runs;
   do {
     if (runs == NodeId{}) {
-      const access::Mirror mirror = QUORATE_TRY(FindMirror(node, order.repository, order.mirror));
+      const access::Mirror mirror =
+          QUORATE_TRY(FindMirror(node.metadata(), order.repository, order.mirror));
       QUORATE_TRY(CheckIsAdopted(mirror));
       if (!mirror.stopped.empty() && !order.force) {
         return FieldError("force",
@@ -160,9 +162,9 @@ Result<RunStatus> AwaitRun(const Subject& subject, const Order& order,
 }  // namespace
 
 Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
-  cluster::Node& node = subject.services.deps.node;
+  const cluster::Metadata& metadata = subject.services.deps.node.metadata();
   QUORATE_TRY(AuthorizeSubject(subject, Action::kManageMirrors));
-  QUORATE_TRY(CheckMayHaveMirror(node.access(), subject.repository.name()));
+  QUORATE_TRY(CheckMayHaveMirror(metadata.access, subject.repository.name()));
   access::Mirror mirror = QUORATE_TRY(Define(wanted));
   mirror.created_unix = subject.services.deps.node.wall_clock().NowSeconds();
   QUORATE_TRY(ClaimUrl(subject, mirror));
@@ -173,12 +175,12 @@ Result<Description> AddMirror(const Subject& subject, const NewMirror& wanted) {
   };
   QUORATE_TRY(CheckFitsWithStored(subject, mirror));
   QUORATE_TRY(mirror.pushes ? Ok() : DetachAgreement(subject.repository, {.name = mirror.name}));
-  QUORATE_TRY(
-      ChangeMirrors(subject, mirror.calls_any_host ? Action::kCallAnyHost : Action::kManageMirrors,
-                    fmt::format("add mirror {} ({})", mirror.name, mirror.url),
-                    [&](access::AccessChanges& changes) {
-                      return EditMirrors(node, changes, subject.repository.partition(), add);
-                    }));
+  QUORATE_TRY(ChangeMirrors(
+      subject, mirror.calls_any_host ? Action::kCallAnyHost : Action::kManageMirrors,
+      fmt::format("add mirror {} ({})", mirror.name, mirror.url),
+      [&](access::AccessChanges& changes) {
+        return EditMirrors(metadata.catalog, changes, subject.repository.partition(), add);
+      }));
   return DescribeStored(subject, mirror);
 }
 
@@ -222,7 +224,7 @@ Result<Description> SetMirror(const Subject& subject, const std::string& name,
   QUORATE_TRY(ChangeMirrors(subject, is_privileged ? Action::kCallAnyHost : Action::kManageMirrors,
                             fmt::format("set mirror {} ({})", mirror.name, mirror.url),
                             [&](access::AccessChanges& changes) {
-                              return EditMirrors(node, changes, order.repository, set);
+                              return EditMirrors(node.catalog(), changes, order.repository, set);
                             }));
   // If the order is lost, the mirror runs when it is due.
   const std::string repository = subject.repository.name();
@@ -245,7 +247,7 @@ Status RemoveMirror(const Subject& subject, const std::string& name) {
   };
   QUORATE_TRY(ChangeMirrors(subject, Action::kManageMirrors, "remove mirror " + mirror.name,
                             [&](access::AccessChanges& changes) {
-                              return EditMirrors(subject.services.deps.node, changes,
+                              return EditMirrors(subject.services.deps.node.catalog(), changes,
                                                  subject.repository.partition(), remove);
                             }));
   if (mirror.pushes) {
@@ -258,7 +260,7 @@ Status RemoveMirror(const Subject& subject, const std::string& name) {
 
 Result<Description> SyncMirror(const Subject& subject, const std::string& name, bool force,
                                const std::stop_token& cancelled) {
-  cluster::Node& node = subject.services.deps.node;
+  const cluster::Metadata& metadata = subject.services.deps.node.metadata();
   const access::Mirror mirror = QUORATE_TRY(FindNamed(subject, name));
   QUORATE_TRY(CheckIsAdopted(mirror));
   const Order order{.repository = subject.repository.partition(),
@@ -269,13 +271,13 @@ Result<Description> SyncMirror(const Subject& subject, const std::string& name, 
     QUORATE_TRY(ChangeMirrors(
         subject, Action::kManageMirrors, (force ? "force mirror " : "resume mirror ") + mirror.name,
         [&](access::AccessChanges& changes) {
-          return EditMirror(node, changes, order.repository, mirror.id, [](access::Mirror& stored) {
-            stored.paused = access::AwaitsAdoption(stored);
-          });
+          return EditMirror(
+              metadata.catalog, changes, order.repository, mirror.id,
+              [](access::Mirror& stored) { stored.paused = access::AwaitsAdoption(stored); });
         }));
   }
   RunStatus status = QUORATE_TRY(AwaitRun(subject, order, cancelled));
-  access::Mirror now = QUORATE_TRY(FindMirror(node, order.repository, mirror.id));
+  access::Mirror now = QUORATE_TRY(FindMirror(metadata, order.repository, mirror.id));
   return DescriptionOf(subject.repository.name(), std::move(now), std::move(status));
 }
 
@@ -301,7 +303,7 @@ std::vector<Description> ListMirrors(const service::Services& services,
   for (Description& one : list) {
     one.status = board.Find(one.mirror.id);
     if (one.status.ended_unix_micros == 0) {
-      one.status.outcome.warning = StoredWarningOf(node, one.repository, one.mirror);
+      one.status.outcome.warning = StoredWarningOf(node.repositories(), one.repository, one.mirror);
     }
     one.is_running = running.contains(one.mirror.id);
   }

@@ -52,7 +52,7 @@ Status DisownLostMirrors(cluster::Node& node, PartitionId repository) {
     return Ok();
   };
   access::AccessChanges changes = node.metadata().ChangeAccess("quorate");
-  return EditMirrors(node, changes, repository, disown);
+  return EditMirrors(node.catalog(), changes, repository, disown);
 }
 
 }  // namespace quorate::mirror

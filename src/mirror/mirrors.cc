@@ -13,7 +13,8 @@ Mirrors::Mirrors(HostOptions hosts, const service::Services& services, env::Stra
       schedule_(deps_.node, board_),
       follower_(deps_.node, board_, runner_),
       tasks_({pool, deps_.timers, deps_.clock, deps_.logger, deps_.metrics}),
-      loop_(follower_, {deps_.node, pool, deps_.timers, deps_.logger},
+      loop_(follower_,
+            {deps_.node.metadata(), deps_.node.repositories(), pool, deps_.timers, deps_.logger},
             {.total = 4, .per_receiver = 2}) {
 }
 

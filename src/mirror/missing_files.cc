@@ -43,9 +43,9 @@ std::string WarnOfMissing(const access::Mirror& mirror, const MissingFiles& miss
       missing.count, missing.example);
 }
 
-std::string StoredWarningOf(cluster::Node& node, const std::string& repository,
-                            const access::Mirror& mirror) {
-  const Result<cluster::StoredRepository> stored = node.repositories().ReadStored(repository);
+std::string StoredWarningOf(const cluster::RepositoryManager& repositories,
+                            const std::string& repository, const access::Mirror& mirror) {
+  const Result<cluster::StoredRepository> stored = repositories.ReadStored(repository);
   if (!stored) {
     return "";
   }

@@ -8,7 +8,7 @@
 #include "access/mirrors.h"
 #include "base/result.h"
 #include "cluster/common/repository.h"
-#include "cluster/node.h"
+#include "cluster/repository_manager.h"
 #include "mirror/status.h"
 #include "txn/snapshot.h"
 
@@ -33,8 +33,8 @@ struct MissingFiles {
 // Empty if none is missing.
 std::string WarnOfMissing(const access::Mirror& mirror, const MissingFiles& missing);
 // The same from this node's replica, if it has one. Wakes no group.
-std::string StoredWarningOf(cluster::Node& node, const std::string& repository,
-                            const access::Mirror& mirror);
+std::string StoredWarningOf(const cluster::RepositoryManager& repositories,
+                            const std::string& repository, const access::Mirror& mirror);
 
 // Whether the run after `before` tries the files again. The pauses double, up to a day.
 // With `--no-lfs` only one run searches, to count them.

@@ -16,11 +16,11 @@ Error MirrorIsGone() {
 
 }  // namespace
 
-Status EditMirrors(const cluster::Node& node, access::AccessChanges& changes,
+Status EditMirrors(const cluster::Catalog& catalog, access::AccessChanges& changes,
                    PartitionId repository,
                    const std::function<Status(std::vector<access::Mirror>&)>& edit) {
   return changes.Run([&](txn::Transaction& transaction) -> Status {
-    const std::string name = node.catalog().FindName(repository).value_or("");
+    const std::string name = catalog.FindName(repository).value_or("");
     QUORATE_TRY(cluster::DeclareNameRead(transaction, repository, name));
     const std::string key = access::KeyOfMirrors(name).Encode();
     const std::optional<std::string> stored = QUORATE_TRY(transaction.FindKey(key));
@@ -31,9 +31,10 @@ Status EditMirrors(const cluster::Node& node, access::AccessChanges& changes,
   });
 }
 
-Status EditMirror(const cluster::Node& node, access::AccessChanges& changes, PartitionId repository,
-                  std::uint64_t id, const std::function<void(access::Mirror&)>& edit) {
-  return EditMirrors(node, changes, repository,
+Status EditMirror(const cluster::Catalog& catalog, access::AccessChanges& changes,
+                  PartitionId repository, std::uint64_t id,
+                  const std::function<void(access::Mirror&)>& edit) {
+  return EditMirrors(catalog, changes, repository,
                      [&](std::vector<access::Mirror>& mirrors) -> Status {
                        const auto found = std::ranges::find(mirrors, id, &access::Mirror::id);
                        if (found == mirrors.end()) {
@@ -44,8 +45,10 @@ Status EditMirror(const cluster::Node& node, access::AccessChanges& changes, Par
                      });
 }
 
-Result<access::Mirror> FindMirror(cluster::Node& node, PartitionId repository, std::uint64_t id) {
-  const auto mirrors = node.access().MirrorsOf(node.catalog().FindName(repository).value_or(""));
+Result<access::Mirror> FindMirror(const cluster::Metadata& metadata, PartitionId repository,
+                                  std::uint64_t id) {
+  const auto mirrors =
+      metadata.access.MirrorsOf(metadata.catalog.FindName(repository).value_or(""));
   const auto found = std::ranges::find(*mirrors, id, &access::Mirror::id);
   if (found == mirrors->end()) {
     return MirrorIsGone();
@@ -53,8 +56,9 @@ Result<access::Mirror> FindMirror(cluster::Node& node, PartitionId repository, s
   return *found;
 }
 
-bool IsInForce(cluster::Node& node, PartitionId repository, const access::Mirror& mirror) {
-  const Result<access::Mirror> stored = FindMirror(node, repository, mirror.id);
+bool IsInForce(const cluster::Metadata& metadata, PartitionId repository,
+               const access::Mirror& mirror) {
+  const Result<access::Mirror> stored = FindMirror(metadata, repository, mirror.id);
   return stored && !stored->paused && HasSameSettings(*stored, mirror);
 }
 

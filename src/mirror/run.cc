@@ -251,7 +251,7 @@ Result<std::unique_ptr<service::ScratchRepository>> Run::OpenScratch(
 
 Status Run::CheckStillWanted() {
   QUORATE_TRY(txn::AwaitSnapshot(node().meta(), worker_.cancelled()));
-  return IsInForce(node(), order_.repository, mirror_)
+  return IsInForce(node().metadata(), order_.repository, mirror_)
              ? Ok()
              : Error(Code::kNotFound, "the mirror was changed or removed");
 }

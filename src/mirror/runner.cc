@@ -34,7 +34,7 @@ Result<Outcome> RunToEnd(service::Worker& worker, const HostOptions& hosts,
 }  // namespace
 
 void Runner::Start(const Order& order) {
-  Result<access::Mirror> found = FindMirror(node_, order.repository, order.mirror);
+  Result<access::Mirror> found = FindMirror(node_.metadata(), order.repository, order.mirror);
   if (!found || found->paused || (!found->stopped.empty() && !order.force) ||
       (found->pushes && HasLostOwner(node_.access(), *found))) {
     return;
@@ -54,7 +54,7 @@ void Runner::Start(const Order& order) {
         if (!cancelled.stop_requested()) {
           Execute(order, mirror, cancelled);
         }
-        if (!IsInForce(node_, order.repository, mirror)) {
+        if (!IsInForce(node_.metadata(), order.repository, mirror)) {
           RunStatus status = board_.Find(mirror.id);
           status.next_unix = node_.wall_clock().NowSeconds();  // Run again with the new settings.
           board_.Merge({{mirror.id, status}});
@@ -89,14 +89,14 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
     QUORATE_TRY(StoreStop(order, mirror, outcome));
     return outcome;
   });
-  if (cancelled.stop_requested() || !IsInForce(node_, order.repository, mirror)) {
+  if (cancelled.stop_requested() || !IsInForce(node_.metadata(), order.repository, mirror)) {
     return;
   }
   RunStatus after = StatusAfter(board_.Find(mirror.id), mirror, result, began, clock.Now().count());
   after.node = node_.id();
   if (!result && after.outcome.warning.empty()) {
     const std::string repository = node_.catalog().FindName(order.repository).value_or("");
-    after.outcome.warning = StoredWarningOf(node_, repository, mirror);
+    after.outcome.warning = StoredWarningOf(node_.repositories(), repository, mirror);
   }
   after.ticket = order.ticket != 0 ? order.ticket : after.ticket;
   board_.Merge({{mirror.id, after}});
@@ -104,11 +104,11 @@ void Runner::Execute(const Order& order, const access::Mirror& mirror,
 }
 
 Status Runner::StoreStop(const Order& order, const access::Mirror& mirror, const Outcome& outcome) {
-  if (outcome.stop == mirror.stopped || !IsInForce(node_, order.repository, mirror)) {
+  if (outcome.stop == mirror.stopped || !IsInForce(node_.metadata(), order.repository, mirror)) {
     return Ok();
   }
   access::AccessChanges changes = node_.metadata().ChangeAccess("mirror/" + mirror.name);
-  QUORATE_TRY(EditMirror(node_, changes, order.repository, mirror.id,
+  QUORATE_TRY(EditMirror(node_.catalog(), changes, order.repository, mirror.id,
                          [&outcome](access::Mirror& stored) { stored.stopped = outcome.stop; }));
   node_.metadata().ShareAccess();
   return Ok();
@@ -139,7 +139,7 @@ void Runner::Report(const Order& order, const access::Mirror& mirror, const RunS
   if ((after.success_unix > mirror.success_unix || is_wrong) && node_.membership().CheckContact()) {
     access::AccessChanges changes = node_.metadata().ChangeAccess("mirror/" + mirror.name);
     static_cast<void>(
-        EditMirror(node_, changes, order.repository, mirror.id,
+        EditMirror(node_.catalog(), changes, order.repository, mirror.id,
                    [&after](access::Mirror& stored) { stored.success_unix = after.success_unix; }));
   }
 }
@@ -156,7 +156,7 @@ std::set<std::uint64_t> Runner::Running() const {
 void Runner::CancelOutdated() {
   const MutexLock lock(mutex_);
   for (auto& [mirror, active] : active_) {
-    if (!IsInForce(node_, active.repository, active.mirror)) {
+    if (!IsInForce(node_.metadata(), active.repository, active.mirror)) {
       active.cancel.request_stop();
     }
   }

@@ -20,7 +20,7 @@ struct Resemblance {
 };
 
 // Blocks.
-Result<Resemblance> FindResemblance(cluster::Node& node, const RequestContext& context,
+Result<Resemblance> FindResemblance(access::AccessTable& access, const RequestContext& context,
                                     const std::string& name, const Result<txn::Snapshot>& meta) {
   if (!meta) {
     return meta.error();
@@ -29,7 +29,7 @@ Result<Resemblance> FindResemblance(cluster::Node& node, const RequestContext& c
       QUORATE_TRY(cluster::FindOtherSpellings(*meta, name));
   const std::string differs = name + " differs only in letter case from ";
   for (const cluster::OtherSpelling& other : others) {
-    if (Authorize(node.access(), context, Action::kRead, other.present)) {
+    if (Authorize(access, context, Action::kRead, other.present)) {
       const std::string now = other.name == other.present ? "" : ", which is now " + other.present;
       return Resemblance{.text = differs + other.name + now, .is_visible = true};
     }
@@ -41,7 +41,7 @@ Awaitable<Result<Resemblance>> FindResemblanceOnPool(const Services& services,
                                                      const RequestContext& context,
                                                      const std::string& name) {
   return net::OnPool(services.deps.git, [&node = services.deps.node, &context, &name] {
-    return FindResemblance(node, context, name, node.meta().LocalSnapshot());
+    return FindResemblance(node.access(), context, name, node.meta().LocalSnapshot());
   });
 }
 
@@ -75,7 +75,7 @@ std::optional<std::string> WarningForLetterCase(const Services& services,
   cluster::Node& node = services.deps.node;
   const auto meta = env::Await<Result<txn::Snapshot>>(
       [&node](Callback<Result<txn::Snapshot>> done) { node.meta().ReadKnown(std::move(done)); });
-  const Result<Resemblance> found = FindResemblance(node, context, name, meta);
+  const Result<Resemblance> found = FindResemblance(node.access(), context, name, meta);
   if (!found || found->text.empty()) {  // The command has succeeded either way.
     return std::nullopt;
   }

@@ -17,9 +17,8 @@ Awaitable<Result<RepositoryHandle>> FindRepository(const Services& services, std
   if (RepositoryHandle open = services.deps.node.repositories().FindOpen(name)) {
     co_return open;
   }
-  auto start = [&services,
-                name = std::move(name)](Callback<Result<RepositoryHandle>> done) mutable {
-    services.deps.node.repositories().Find(std::move(name), std::move(done));
+  auto start = [&services, name = std::move(name)](Callback<Result<RepositoryHandle>> done) {
+    services.deps.node.repositories().Find(name, std::move(done));
   };
   co_return co_await net::AwaitCallback<Result<RepositoryHandle>>(std::move(start));
 }

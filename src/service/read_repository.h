@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/common/repository.h"
 #include "net/hop.h"
 #include "service/config_overlay.h"
 #include "service/services.h"

@@ -14,13 +14,14 @@
 namespace quorate::service {
 namespace {
 
-Awaitable<Result<RepositoryHandle>> FindAndHold(cluster::Node& node, ReplicaRequest& request) {
+Awaitable<Result<RepositoryHandle>> FindAndHold(cluster::RepositoryManager& repositories,
+                                                ReplicaRequest& request) {
   Result<RepositoryHandle> found = co_await request.Find();
   if (!found || *found == nullptr || request.IsLongPoll()) {
     co_return found;
   }
   Result<RepositoryHandle> held = cluster::HoldReplica(std::move(found));
-  if (node.repositories().FindOpen((*held)->name()) != nullptr) {
+  if (repositories.FindOpen((*held)->name()) != nullptr) {
     co_return held;
   }
   // The replica may have begun to leave just before the hold, and told its leader that it has none.
@@ -42,20 +43,20 @@ Error ReferFailedRead(cluster::Node& node, txn::TransactionManager& partition,
   return may_help ? node.membership().ReferElsewhere(std::move(failure), name) : failure;
 }
 
-bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
-                    const Error& failure) {
+bool HasLostReplica(cluster::RepositoryManager& repositories, const std::string& name,
+                    const std::stop_token& closing, const Error& failure) {
   const Code code = failure.code();
   const bool was_not_served = WasNotServed(code) || code == Code::kCorruption;
   return cluster::NoLocalReplicaOf(failure) != nullptr ||
          (was_not_served && closing.stop_possible() &&
-          (closing.stop_requested() || node.repositories().FindOpen(name) == nullptr));
+          (closing.stop_requested() || repositories.FindOpen(name) == nullptr));
 }
 
 Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& context,
                                  const std::string& name, Effect effect, ReplicaRequest& request) {
   constexpr int kLooksMax = 5;
   for (int look = 1;; ++look) {
-    Result<RepositoryHandle> found = co_await FindAndHold(node, request);
+    Result<RepositoryHandle> found = co_await FindAndHold(node.repositories(), request);
     const bool is_here = found.has_value();
     Status answered = is_here ? Ok() : found.error();
     if (is_here) {
@@ -67,8 +68,8 @@ Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& cont
       if (const Error& error = answered.error(); cluster::NoLocalReplicaOf(error) == nullptr) {
         // Without its files, a replica may fail a read in any way.
         const bool reads = effect == Effect::kReads;
-        if (look < kLooksMax &&
-            ((reads && closing.stop_requested()) || HasLostReplica(node, name, closing, error))) {
+        if (look < kLooksMax && ((reads && closing.stop_requested()) ||
+                                 HasLostReplica(node.repositories(), name, closing, error))) {
           continue;
         }
         if (const RepositoryHandle open = reads ? node.repositories().FindOpen(name) : nullptr) {
@@ -101,14 +102,14 @@ Awaitable<Status> ServeAtReplica(cluster::Node& node, const RequestContext& cont
   }
 }
 
-Status CheckServesHere(cluster::Node& node, const RequestNeeds& needs) {
+Status CheckServesHere(const cluster::Membership& membership, const RequestNeeds& needs) {
   Status serves = needs.node_stops ? Status(Error(Code::kUnavailable, "the node is stopping"))
-                                   : node.membership().CheckContact();
+                                   : membership.CheckContact();
   if (!serves) {
-    return node.membership().ReferElsewhere(std::move(serves).error(), needs.replica_of);
+    return membership.ReferElsewhere(std::move(serves).error(), needs.replica_of);
   }
-  QUORATE_TRY(needs.may_prune ? node.membership().CheckMayLead(needs.replica_of) : Ok());
-  return node.membership().CheckDisksServe(needs.may_create, needs.replica_of);
+  QUORATE_TRY(needs.may_prune ? membership.CheckMayLead(needs.replica_of) : Ok());
+  return membership.CheckDisksServe(needs.may_create, needs.replica_of);
 }
 
 }  // namespace quorate::service

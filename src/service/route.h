@@ -6,7 +6,9 @@
 #include <string>
 
 #include "base/result.h"
+#include "cluster/membership.h"
 #include "cluster/node.h"
+#include "cluster/repository_manager.h"
 #include "net/asio.h"
 #include "service/request_context.h"
 #include "service/retry_policy.h"
@@ -44,8 +46,8 @@ Error ReferFailedRead(cluster::Node& node, txn::TransactionManager& partition,
                       const std::string& name, Error failure);
 
 // Whether a write has done nothing, and ServeAtReplica() would try it elsewhere. `closing` is that of its repository.
-bool HasLostReplica(cluster::Node& node, const std::string& name, const std::stop_token& closing,
-                    const Error& failure);
+bool HasLostReplica(cluster::RepositoryManager& repositories, const std::string& name,
+                    const std::stop_token& closing, const Error& failure);
 
 // A removed node hears no other one. For so long, the requests that it has passed on can still end well.
 inline constexpr std::chrono::minutes kRelayAfterRemovalMax(10);
@@ -60,6 +62,6 @@ struct RequestNeeds {
 // For a client that keeps its connection, and cannot choose another node.
 // Fails if a disk hangs or lacks the space, or if the node stops or is cut off. The error has a cluster::NoLocalReplica if
 // other nodes can be asked. FindRepository() may still refer a request that has passed. Any thread; cheap.
-Status CheckServesHere(cluster::Node& node, const RequestNeeds& needs);
+Status CheckServesHere(const cluster::Membership& membership, const RequestNeeds& needs);
 
 }  // namespace quorate::service

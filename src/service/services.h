@@ -5,7 +5,7 @@
 #include <memory>
 #include <string_view>
 
-#include "cluster/node.h"
+#include "cluster/common/repository.h"
 #include "service/layer.h"
 #include "service/service_metrics.h"
 

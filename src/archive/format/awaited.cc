@@ -8,7 +8,6 @@
 #include "archive/write/archived_state.h"
 #include "archive/write/positions.h"
 #include "base/bytes.h"
-#include "cluster/node.h"
 
 namespace quorate::archive {
 namespace {
@@ -17,9 +16,10 @@ namespace {
 constexpr std::int64_t kOverdueMicros = 3'000'000;
 constexpr std::size_t kAwaitedAtOnce = 5000;
 
-Result<FirstChanges> ReadFirstChanges(const cluster::Node& node, PartitionId partition,
-                                      std::int64_t now_unix_micros) {
-  const cluster::StoredRepository stored = QUORATE_TRY(node.repositories().ReadStored(partition));
+Result<FirstChanges> ReadFirstChanges(const cluster::Metadata& metadata,
+                                      const cluster::RepositoryManager& repositories,
+                                      PartitionId partition, std::int64_t now_unix_micros) {
+  const cluster::StoredRepository stored = QUORATE_TRY(repositories.ReadStored(partition));
   const std::optional<Lsn> first = QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}));
   const auto stamp = first ? QUORATE_TRY(FindStamp(stored, *first)) : std::nullopt;
   const auto info = QUORATE_TRY(stored.snapshot.FindRepository(stored.id));
@@ -32,14 +32,14 @@ Result<FirstChanges> ReadFirstChanges(const cluster::Node& node, PartitionId par
   const bool is_change = QUORATE_TRY(FindStamp(stored, last)).has_value();
   return FirstChanges{
       .may_exist = true,
-      .overdue = Awaited{.cluster = HexEncode(node.metadata().cluster_id),
+      .overdue = Awaited{.cluster = HexEncode(metadata.cluster_id),
                          .lsn = is_change ? last : stamp->lsn,
                          .first_unix_micros = std::min(stamp->time_unix_micros, now_unix_micros)}};
 }
 
-Result<KeyValues> FindObsoleteAwaited(const cluster::Node& node, const txn::Snapshot& meta,
+Result<KeyValues> FindObsoleteAwaited(const cluster::Metadata& metadata, const txn::Snapshot& meta,
                                       std::string_view archive) {
-  const std::string cluster = HexEncode(node.metadata().cluster_id);
+  const std::string cluster = HexEncode(metadata.cluster_id);
   KeyValues obsolete;
   QUORATE_TRY(meta.ForEachKey(kAwaitedKeys, [&](std::string_view key, std::string_view value) {
     const PartitionId partition{
@@ -48,7 +48,7 @@ Result<KeyValues> FindObsoleteAwaited(const cluster::Node& node, const txn::Snap
     const auto position = FindPosition(meta, partition, archive);
     const bool has_arrived =
         position && position->value_or(ArchivedPosition()).lsn() >= awaited.lsn;
-    if (has_arrived || awaited.cluster != cluster || !node.catalog().FindName(partition)) {
+    if (has_arrived || awaited.cluster != cluster || !metadata.catalog.FindName(partition)) {
       obsolete.emplace(key, std::nullopt);
     }
     return obsolete.size() < kAwaitedAtOnce;
@@ -82,21 +82,25 @@ std::optional<Awaited> FindAwaited(const ServerRecords& records, PartitionId par
 }
 
 // A replica that cannot be read is fenced, and must not hold up the manifest.
-FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition,
+FirstChanges FindFirstChanges(const cluster::Metadata& metadata,
+                              cluster::RepositoryManager& repositories, PartitionId partition,
                               std::int64_t now_unix_micros) {
-  const Result<FirstChanges> read = ReadFirstChanges(node, partition, now_unix_micros);
+  const Result<FirstChanges> read =
+      ReadFirstChanges(metadata, repositories, partition, now_unix_micros);
   return read ? *read : FirstChanges{.may_exist = true};
 }
 
-Result<std::vector<PartitionId>> RecordAwaited(cluster::Node& node, std::string_view archive,
+Result<std::vector<PartitionId>> RecordAwaited(const cluster::Metadata& metadata,
+                                               cluster::RepositoryManager& repositories,
+                                               std::string_view archive,
                                                std::int64_t now_unix_micros,
                                                const std::vector<PartitionId>& lagging,
                                                const std::stop_token& cancelled) {
-  const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
-  KeyValues values = node.meta().status().leading
-                         ? QUORATE_TRY(FindObsoleteAwaited(node, meta, archive))
+  const txn::Snapshot meta = QUORATE_TRY(metadata.meta.LocalSnapshot());
+  KeyValues values = metadata.meta.status().leading
+                         ? QUORATE_TRY(FindObsoleteAwaited(metadata, meta, archive))
                          : KeyValues();
-  const std::string cluster = HexEncode(node.metadata().cluster_id);
+  const std::string cluster = HexEncode(metadata.cluster_id);
   std::vector<PartitionId> recorded;
   for (std::size_t i = 0; i < lagging.size() && values.size() < kAwaitedAtOnce; ++i) {
     const std::string key = AwaitedKeyOf(lagging[i]);
@@ -110,11 +114,12 @@ Result<std::vector<PartitionId>> RecordAwaited(cluster::Node& node, std::string_
       }
       continue;
     }
-    if (const auto overdue = FindFirstChanges(node, lagging[i], now_unix_micros).overdue) {
+    if (const auto overdue =
+            FindFirstChanges(metadata, repositories, lagging[i], now_unix_micros).overdue) {
       values[key] = overdue->Encode();
     }
   }
-  QUORATE_TRY(values.empty() ? Ok() : CommitKeys(node.meta(), values, cancelled));
+  QUORATE_TRY(values.empty() ? Ok() : CommitKeys(metadata.meta, values, cancelled));
   return recorded;
 }
 

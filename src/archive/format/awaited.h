@@ -15,10 +15,8 @@
 #include "archive/format/server_records.h"
 #include "base/ids.h"
 #include "base/result.h"
-
-namespace quorate::cluster {
-class Node;
-}
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 
 namespace quorate::archive {
 
@@ -42,12 +40,15 @@ struct FirstChanges {
   std::optional<Awaited> overdue{};
 };
 // Of this node's replica of a repository without a position.
-FirstChanges FindFirstChanges(const cluster::Node& node, PartitionId partition,
+FirstChanges FindFirstChanges(const cluster::Metadata& metadata,
+                              cluster::RepositoryManager& repositories, PartitionId partition,
                               std::int64_t now_unix_micros);
 
 // Commits the keys of those among `lagging` that are overdue, and removes the keys that are obsolete.
 // Returns those that had a position, or a key that stays, before the call.
-Result<std::vector<PartitionId>> RecordAwaited(cluster::Node& node, std::string_view archive,
+Result<std::vector<PartitionId>> RecordAwaited(const cluster::Metadata& metadata,
+                                               cluster::RepositoryManager& repositories,
+                                               std::string_view archive,
                                                std::int64_t now_unix_micros,
                                                const std::vector<PartitionId>& lagging,
                                                const std::stop_token& cancelled);

@@ -153,7 +153,8 @@ class LfsArchiveTest : public OneRepositoryFixture {
   }
   Result<Lsn> RenewThrough(env::FileSystem& below, cluster::Repository& repository) {
     ArchiveFiles files(std::make_unique<Folder>(target_, below));
-    return Renew(files, *world_.node, repository, world_.clock.WallUnix(), {});
+    return Renew(files, world_.node->metadata(), world_.node->repositories(), repository,
+                 world_.clock.WallUnix(), {});
   }
   Status ExpireThrough(env::FileSystem& below) {
     ArchiveFiles files(std::make_unique<Folder>(target_, below));
@@ -235,7 +236,8 @@ TEST_F(LfsArchiveTest, AJointSegmentCopiesNoFileAndKeepsThoseThatWerePruned) {
         const cluster::StoredRepository stored =
             world_.node->repositories().ReadStored("a").value();
         ASSERT_TRUE(step(RepositoryWriter({.files = files_,
-                                           .node = *world_.node,
+                                           .metadata = world_.node->metadata(),
+                                           .repositories = world_.node->repositories(),
                                            .repository = *repository_,
                                            .stored = stored,
                                            .now_unix_micros = Now(),
@@ -455,7 +457,8 @@ TEST_F(LfsArchiveTest, ExpiryNeverTakesACopyFromAWriter) {
         const cluster::StoredRepository stored =
             world_.node->repositories().ReadStored("a").value();
         EXPECT_TRUE(RepositoryWriter({.files = through,
-                                      .node = *world_.node,
+                                      .metadata = world_.node->metadata(),
+                                      .repositories = world_.node->repositories(),
                                       .repository = *repository_,
                                       .stored = stored,
                                       .now_unix_micros = Now(),

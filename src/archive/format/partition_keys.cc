@@ -9,7 +9,6 @@
 #include "archive/format/trial_records.h"
 #include "archive/write/positions.h"
 #include "cluster/meta/catalog_record.h"
-#include "cluster/node.h"
 
 namespace quorate::archive {
 
@@ -43,9 +42,9 @@ std::set<PartitionId> PartitionsIn(const cluster::KeyDifferences& differences) {
   return partitions;
 }
 
-bool IsVisible(const cluster::Node& node, PartitionId partition) {
-  const std::optional<std::string> name = node.catalog().FindName(partition);
-  return name && node.catalog().Knows(*name);
+bool IsVisible(const cluster::Catalog& catalog, PartitionId partition) {
+  const std::optional<std::string> name = catalog.FindName(partition);
+  return name && catalog.Knows(*name);
 }
 
 }  // namespace quorate::archive

@@ -6,11 +6,8 @@
 #include <string_view>
 
 #include "base/ids.h"
+#include "cluster/meta/catalog.h"
 #include "cluster/meta/key_watch.h"
-
-namespace quorate::cluster {
-class Node;
-}
 
 namespace quorate::archive {
 
@@ -22,6 +19,6 @@ std::set<PartitionId> PartitionsIn(const cluster::KeyDifferences& differences);
 
 // Whether clients can find the repository. Reads memory only, which is never older than a snapshot. A KeyWatch on the
 // catalog's records therefore reports the partition again if the answer changes.
-bool IsVisible(const cluster::Node& node, PartitionId partition);
+bool IsVisible(const cluster::Catalog& catalog, PartitionId partition);
 
 }  // namespace quorate::archive

@@ -12,7 +12,6 @@
 #include "archive/write/positions.h"
 #include "cluster/common/versions.h"
 #include "cluster/meta/catalog.h"
-#include "cluster/node.h"
 #include "txn/blocking.h"
 #include "txn/purge_list.h"
 #include "txn/run_transaction.h"
@@ -33,11 +32,11 @@ PartitionId PartitionOfText(std::string_view text) {
   return PartitionId{ParseNumber<std::uint64_t>(text).value_or(0)};
 }
 
-Status CommitPurgeRecords(cluster::Node& node, const ServerRecords& records) {
-  if (records.empty() || node.version().in_use() < cluster::kVersionOfPurgedIds) {
+Status CommitPurgeRecords(const cluster::Metadata& metadata, const ServerRecords& records) {
+  if (records.empty() || metadata.version.in_use() < cluster::kVersionOfPurgedIds) {
     return Ok();
   }
-  return txn::StatusOf(txn::RunTransaction(node.meta(), {}, [&](txn::Transaction& transaction) {
+  return txn::StatusOf(txn::RunTransaction(metadata.meta, {}, [&](txn::Transaction& transaction) {
     Status staged = Ok();
     for (auto one = records.begin(); staged && one != records.end(); ++one) {
       staged = transaction.StageKey(one->first, std::nullopt, one->second);
@@ -97,13 +96,13 @@ class Descent {
 
 }  // namespace
 
-Status RecordPurgeList(cluster::Node& node, PartitionId partition,
+Status RecordPurgeList(const cluster::Metadata& metadata, PartitionId partition,
                        const PurgeListChanges& changes) {
   ServerRecords records;
   for (const auto& [id, is_listed] : changes) {
     records[PurgeListKeysOf(partition) + id.ToHex()] = is_listed ? "1" : "0";
   }
-  return CommitPurgeRecords(node, records);
+  return CommitPurgeRecords(metadata, records);
 }
 
 void AddPurgeListsAndFamilies(const ServerRecords& records, const ServerRecords& newest,
@@ -122,8 +121,8 @@ void AddPurgeListsAndFamilies(const ServerRecords& records, const ServerRecords&
   }
 }
 
-Status AddNewestPurgeList(cluster::Node& node, ArchivedRepository& archived) {
-  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+Status AddNewestPurgeList(const cluster::Metadata& metadata, ArchivedRepository& archived) {
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
   ServerRecords records;
   const auto add = [&records](std::string_view key, std::string_view value) {
     records.emplace(key, value);
@@ -135,15 +134,16 @@ Status AddNewestPurgeList(cluster::Node& node, ArchivedRepository& archived) {
   return Ok();
 }
 
-Status RecordCopy(cluster::Node& node, PartitionId copy, PartitionId source) {
-  return CommitPurgeRecords(node, {{CopyKeyOf(copy), std::to_string(source.value)}});
+Status RecordCopy(const cluster::Metadata& metadata, PartitionId copy, PartitionId source) {
+  return CommitPurgeRecords(metadata, {{CopyKeyOf(copy), std::to_string(source.value)}});
 }
 
 // The catalog relates the forks. So each family needs links only between those repositories that have no origin now.
-Status RecordRestoredFamilies(cluster::Node& node,
+Status RecordRestoredFamilies(const cluster::Metadata& metadata,
+                              const cluster::RepositoryManager& repositories,
                               const std::vector<ArchivedRepository>& restored) {
   std::map<std::string, PartitionId> without_origin;
-  for (const cluster::RepositoryDescription& one : QUORATE_TRY(node.repositories().List())) {
+  for (const cluster::RepositoryDescription& one : QUORATE_TRY(repositories.List())) {
     if (one.identity.forked_from == PartitionId{}) {
       without_origin.emplace(one.name, one.partition);
     }
@@ -159,12 +159,13 @@ Status RecordRestoredFamilies(cluster::Node& node,
       records[CopyKeyOf(now->second)] = std::to_string(first->second.value);
     }
   }
-  return CommitPurgeRecords(node, records);
+  return CommitPurgeRecords(metadata, records);
 }
 
-Result<std::set<PartitionId>> ListForksAndCopies(cluster::Node& node, PartitionId partition) {
+Result<std::set<PartitionId>> ListForksAndCopies(const cluster::Metadata& metadata,
+                                                 PartitionId partition) {
   std::multimap<PartitionId, PartitionId> links;  // In both directions.
-  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
   QUORATE_TRY(meta.ForEachKey(kCopyKeys, [&links](std::string_view key, std::string_view value) {
     const PartitionId copy = PartitionOfText(key.substr(kCopyKeys.size()));
     links.emplace(copy, PartitionOfText(value));
@@ -178,7 +179,7 @@ Result<std::set<PartitionId>> ListForksAndCopies(cluster::Node& node, PartitionI
     if (next == PartitionId{} || found.contains(next)) {
       continue;
     }
-    std::vector<PartitionId> family = node.catalog().ListFamily(next);
+    std::vector<PartitionId> family = metadata.catalog.ListFamily(next);
     family.push_back(next);
     for (const PartitionId member : family) {
       found.insert(member);

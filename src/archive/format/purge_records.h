@@ -15,11 +15,9 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 #include "git/object/object_id.h"
-
-namespace quorate::cluster {
-class Node;
-}
 
 namespace quorate::archive {
 
@@ -30,20 +28,24 @@ struct ArchivedRepository;
 
 // The value says whether the id is on the list.
 using PurgeListChanges = std::map<git::ObjectId, bool>;
-Status RecordPurgeList(cluster::Node& node, PartitionId partition, const PurgeListChanges& changes);
+Status RecordPurgeList(const cluster::Metadata& metadata, PartitionId partition,
+                       const PurgeListChanges& changes);
 
 // Sets ArchivedRepository::refused and ::family. `records` are those of the moment of `repositories`.
 void AddPurgeListsAndFamilies(const std::map<std::string, std::string>& records,
                               const std::map<std::string, std::string>& newest,
                               std::vector<ArchivedRepository>& repositories);
 // Adds what this node knows beyond the manifests of its own archive.
-Status AddNewestPurgeList(cluster::Node& node, ArchivedRepository& archived);
+Status AddNewestPurgeList(const cluster::Metadata& metadata, ArchivedRepository& archived);
 
 // Makes `copy` a relative of `source`, which may be deleted.
-Status RecordCopy(cluster::Node& node, PartitionId copy, PartitionId source);
+Status RecordCopy(const cluster::Metadata& metadata, PartitionId copy, PartitionId source);
 // After the restore of a server, whose repositories have new partitions: relates those that were related.
-Status RecordRestoredFamilies(cluster::Node& node, const std::vector<ArchivedRepository>& restored);
+Status RecordRestoredFamilies(const cluster::Metadata& metadata,
+                              const cluster::RepositoryManager& repositories,
+                              const std::vector<ArchivedRepository>& restored);
 // The partitions that forks and restores connect with this one, also deleted ones.
-Result<std::set<PartitionId>> ListForksAndCopies(cluster::Node& node, PartitionId partition);
+Result<std::set<PartitionId>> ListForksAndCopies(const cluster::Metadata& metadata,
+                                                 PartitionId partition);
 
 }  // namespace quorate::archive

@@ -117,7 +117,8 @@ TEST_F(TimelinesTest, DamageHidesNoPushThatARollbackHasLost) {
 
 TEST_F(TimelinesTest, AnEmptyRepositoryGivesUpLostPushesOnlyOnRequest) {
   const auto renew = [this] {
-    return Renew(files_, *world_.node, *world_.Find("a").value(), world_.clock.WallUnix(), {})
+    return Renew(files_, world_.node->metadata(), world_.node->repositories(),
+                 *world_.Find("a").value(), world_.clock.WallUnix(), {})
         .value();
   };
   ArchiveAll();

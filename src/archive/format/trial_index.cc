@@ -47,8 +47,8 @@ void TrialIndex::Records::Remove(PartitionId partition) {
 // `text` is empty if the partition has no record.
 void TrialIndex::Set(Records& records, PartitionId partition, std::string_view text) const {
   records.Remove(partition);
-  if (!IsVisible(node_, partition)) {
-    if (!text.empty() && !node_.catalog().FindName(partition)) {
+  if (!IsVisible(metadata_.catalog, partition)) {
+    if (!text.empty() && !metadata_.catalog.FindName(partition)) {
       records.deleted.insert(partition);
     }
   } else if (const std::optional<Rehearsal> record = Rehearsal::Decode(text, records.archive)) {
@@ -77,8 +77,8 @@ Status TrialIndex::ReadAll(const txn::Snapshot& meta, Records& records) const {
 Result<txn::Snapshot> TrialIndex::CatchUp() {
   // An error ends the watch, so the next call reads all records.
   std::shared_ptr<cluster::KeyWatch> watch =
-      watch_ ? std::exchange(watch_, nullptr) : node_.metadata().key_watches.Watch(IsIndexedKey);
-  txn::Snapshot meta = QUORATE_TRY(node_.meta().LocalSnapshot());
+      watch_ ? std::exchange(watch_, nullptr) : metadata_.key_watches.Watch(IsIndexedKey);
+  txn::Snapshot meta = QUORATE_TRY(metadata_.meta.LocalSnapshot());
   const std::string archive = QUORATE_TRY(FindArchiveId(meta));
   if (const auto news = watch->AdvanceTo(meta.lsn()); news && archive == records_.archive) {
     for (const PartitionId partition : PartitionsIn(*news)) {
@@ -113,7 +113,7 @@ Result<TrialSummary> TrialIndex::Summarize(std::chrono::microseconds now_unix) {
     }
   }
   for (const auto& [partition, reason] : records_.reasons) {
-    if (const std::optional<std::string> name = node_.catalog().FindName(partition)) {
+    if (const std::optional<std::string> name = metadata_.catalog.FindName(partition)) {
       const bool has_failed = records_.times.at(partition).state == Rehearsal::State::kFailed;
       (has_failed ? summary.failing : summary.without_space).emplace_back(*name, reason);
     }

@@ -19,14 +19,14 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/meta/key_watch.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
 
 namespace quorate::archive {
 
 class TrialIndex {
  public:
   // `node` outlives all calls.
-  explicit TrialIndex(cluster::Node& node) : node_(node) {}
+  explicit TrialIndex(const cluster::Metadata& metadata) : metadata_(metadata) {}
 
   // Of the whole cluster, as far as this node knows.
   Result<TrialSummary> Summarize(std::chrono::microseconds now_unix);
@@ -73,7 +73,7 @@ class TrialIndex {
   Status ReadAll(const txn::Snapshot& meta, Records& records) const;
   void Set(Records& records, PartitionId partition, std::string_view text) const;
 
-  cluster::Node& node_;
+  const cluster::Metadata& metadata_;
   Mutex mutex_;
   std::shared_ptr<cluster::KeyWatch> watch_ QUORATE_GUARDED_BY(mutex_);
   Records records_ QUORATE_GUARDED_BY(mutex_);

@@ -18,7 +18,8 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "txn/snapshot.h"
+#include "txn/transaction_manager.h"
 
 namespace quorate::archive {
 

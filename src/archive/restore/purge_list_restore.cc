@@ -54,16 +54,16 @@ PurgeListChanges ChooseRecords(const PurgedIds& wanted, const PurgedIds& inherit
 
 }  // namespace
 
-Status RestorePurgeList(const ArchivedRepository& archived, cluster::Node& node,
+Status RestorePurgeList(const ArchivedRepository& archived, const cluster::Metadata& metadata,
                         cluster::Repository& repository, cluster::Repository* origin) {
   PurgedIds unwanted = QUORATE_TRY(ReadPurgeListOf(&repository));
-  if (node.version().in_use() < cluster::kVersionOfPurgedIds ||
+  if (metadata.version.in_use() < cluster::kVersionOfPurgedIds ||
       (archived.refused.empty() && archived.purged.empty() && unwanted.empty())) {
     return Ok();
   }
   const PurgedIds wanted = QUORATE_TRY(FindAbsent(repository, archived.refused));
   const PurgedIds inherited = QUORATE_TRY(ReadPurgeListOf(origin));
-  QUORATE_TRY(RecordPurgeList(node, repository.partition(),
+  QUORATE_TRY(RecordPurgeList(metadata, repository.partition(),
                               ChooseRecords(wanted, inherited, archived.purged)));
   std::erase_if(unwanted, [&wanted](const git::ObjectId& id) { return wanted.contains(id); });
   return txn::StatusOf(

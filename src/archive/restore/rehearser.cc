@@ -33,8 +33,8 @@ constexpr std::size_t kRehearsalRecordsAtOnce = 5000;
 // Enough for kManifestServesFor, although the nodes of four other replicas claim some.
 constexpr std::size_t kUpcomingMax = 20'000;
 
-bool HasReplicaOf(const cluster::Node& node, PartitionId partition) {
-  const Result<cluster::StoredRepository> stored = node.repositories().ReadStored(partition);
+bool HasReplicaOf(const cluster::RepositoryManager& repositories, PartitionId partition) {
+  const Result<cluster::StoredRepository> stored = repositories.ReadStored(partition);
   if (!stored) {
     return false;
   }
@@ -73,7 +73,7 @@ void Rehearser::Start() {
     rehearsing_.Add(
         "rehearsals", {.period = std::chrono::seconds(1)}, [this, waited = 0]() mutable {
           const std::size_t nodes =
-              std::min(deps_.node.meta().members().voters.size(), cluster::kDefaultReplicas);
+              std::min(deps_.metadata.meta.members().voters.size(), cluster::kDefaultReplicas);
           if (++waited < Scaled(kBetweenRehearsals * std::max<int>(1, static_cast<int>(nodes)))) {
             return Ok();
           }
@@ -96,15 +96,16 @@ std::int64_t Rehearser::Scaled(std::chrono::seconds pause) const {
 
 Status Rehearser::KeepRecords() {
   QUORATE_TRY(SetMetrics());  // First, because a commit may wait for a majority.
-  if (!deps_.node.meta().status().leading) {
+  if (!deps_.metadata.meta.status().leading) {
     return Ok();
   }
-  QUORATE_TRY(options_.has_expiry ? Ok() : RecordExpiry(deps_.node.meta(), Ok(), deps_.cancelled));
+  QUORATE_TRY(options_.has_expiry ? Ok()
+                                  : RecordExpiry(deps_.metadata.meta, Ok(), deps_.cancelled));
   return UpdateRecords();
 }
 
 Status Rehearser::UpdateRecords() {
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   KeyValues values;
   const std::optional<std::string> interval =
       options_.interval == kDefaultRehearsalInterval
@@ -126,11 +127,11 @@ Status Rehearser::UpdateRecords() {
       values[RehearsalKeyOf(partition)] = first.Encode();
     }
   }
-  return values.empty() ? Ok() : CommitKeys(deps_.node.meta(), values, deps_.cancelled);
+  return values.empty() ? Ok() : CommitKeys(deps_.metadata.meta, values, deps_.cancelled);
 }
 
 Status Rehearser::SetMetrics() {
-  const TrialSummary summary = QUORATE_TRY(deps_.index->Summarize(deps_.node.wall_clock().Now()));
+  const TrialSummary summary = QUORATE_TRY(deps_.index->Summarize(deps_.metadata.wall_clock.Now()));
   const auto set = [this](const char* name, const char* help, auto value) {
     deps_.tasks.metrics.GetGauge(name, help, {}).Set(static_cast<double>(value));
   };
@@ -164,7 +165,7 @@ Result<std::int64_t> Rehearser::FindOverdueSeconds() const {
                              : record.state == Rehearsal::State::kPending
                                  ? record.since + Scaled(kFirstRehearsalAfter)
                                  : record.not_before;
-    if (now - due > overdue && HasReplicaOf(deps_.node, partition)) {
+    if (now - due > overdue && HasReplicaOf(deps_.repositories, partition)) {
       overdue = now - due;
     }
   }
@@ -228,15 +229,15 @@ bool Rehearser::IsDue(const TrialIndex::Times& record, std::int64_t now) const {
 
 // Nothing: it is left to another node.
 Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   const std::string archive = QUORATE_TRY(FindArchiveId(meta));
   const std::string key = RehearsalKeyOf(partition);
   const std::optional<std::string> before = QUORATE_TRY(meta.FindKey(key));
   std::optional<Rehearsal> record = Rehearsal::Decode(before.value_or(""), archive);
   // A node with a wrong clock would take the others' records for wrong ones.
   if (!record || !IsDue(TrialIndex::Times::Of(*record), Now()) ||
-      !HasReplicaOf(deps_.node, partition) ||
-      (record->since > Now() && deps_.node.wall_clock().Warning())) {
+      !HasReplicaOf(deps_.repositories, partition) ||
+      (record->since > Now() && deps_.metadata.wall_clock.Warning())) {
     return std::optional<Rehearsal>();
   }
   // A rehearsal that is dated in the future is due now, and stays so until one passes.
@@ -247,7 +248,7 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
   }
   record->not_before = Now() + std::min(kClaimLasts, options_.interval).count();
   const Status claimed =
-      CommitKeys(deps_.node.meta(), {{key, record->Encode()}}, deps_.cancelled, {{key, before}});
+      CommitKeys(deps_.metadata.meta, {{key, record->Encode()}}, deps_.cancelled, {{key, before}});
   if (!claimed && claimed.error().code() != Code::kConflict) {
     return claimed.error();
   }
@@ -256,9 +257,9 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
 
 // Without its mount, every file looks missing. During a contest, the archiver still replaces the other server's files.
 Status Rehearser::CheckTarget(const std::string& archive) const {
-  QUORATE_TRY(ArchiveIdentity::CheckIsOwn(files_, deps_.node));
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
-  if (!QUORATE_TRY(ReadWriters(meta, archive)).IsSettled(deps_.node.wall_clock().Now())) {
+  QUORATE_TRY(ArchiveIdentity::CheckIsOwn(files_, deps_.metadata));
+  const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
+  if (!QUORATE_TRY(ReadWriters(meta, archive)).IsSettled(deps_.metadata.wall_clock.Now())) {
     return Error(Code::kUnavailable, "a second writer may be using the archive");
   }
   return Ok();
@@ -268,7 +269,7 @@ Status Rehearser::CheckTarget(const std::string& archive) const {
 Status Rehearser::Rehearse(PartitionId partition, const std::string& archive) {
   std::optional<ArchivedPosition> position;
   {
-    const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+    const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
     position = QUORATE_TRY(FindPosition(meta, partition, archive));
   }
   const Lsn archived = QUORATE_TRY(FindArchivedEntry(partition, position));
@@ -285,8 +286,7 @@ Status Rehearser::Rehearse(PartitionId partition, const std::string& archive) {
                  fmt::format("the restore ends at entry {}, but entry {} was archived",
                              report.last.value, archived.value));
   }
-  const cluster::StoredRepository live =
-      QUORATE_TRY(deps_.node.repositories().ReadStored(partition));
+  const cluster::StoredRepository live = QUORATE_TRY(deps_.repositories.ReadStored(partition));
   if (live.snapshot.lsn() < report.last) {
     return Error(Code::kUnavailable, "the replica of this node is behind the archive");
   }
@@ -297,8 +297,7 @@ Status Rehearser::Rehearse(PartitionId partition, const std::string& archive) {
 // The entry that the restore must reach. Fails while the archiver has yet to write this replica's history.
 Result<Lsn> Rehearser::FindArchivedEntry(PartitionId partition,
                                          const std::optional<ArchivedPosition>& position) const {
-  const cluster::StoredRepository live =
-      QUORATE_TRY(deps_.node.repositories().ReadStored(partition));
+  const cluster::StoredRepository live = QUORATE_TRY(deps_.repositories.ReadStored(partition));
   if (position) {
     const auto own = QUORATE_TRY(FindStamp(live, position->lsn()));
     if (own && own->transaction_id == position->transaction_id) {
@@ -333,7 +332,7 @@ Result<std::set<PartitionId>> Rehearser::ListUpcoming() const {
   std::vector<PartitionId> due = QUORATE_TRY(ListDue(Scaled(kManifestServesFor)));
   std::set<PartitionId> upcoming;
   for (; !due.empty() && upcoming.size() < kUpcomingMax; due.pop_back()) {
-    if (HasReplicaOf(deps_.node, due.back())) {
+    if (HasReplicaOf(deps_.repositories, due.back())) {
       upcoming.insert(due.back());
     }
   }
@@ -344,7 +343,7 @@ Result<std::set<PartitionId>> Rehearser::ListUpcoming() const {
 Status Rehearser::ReadManifest(PartitionId partition, bool must_exist) {
   std::set<PartitionId> wanted = QUORATE_TRY(ListUpcoming());
   wanted.insert(partition);
-  Result<Contents> contents = ReadNewestOf(files_, wanted, deps_.node.wall_clock().Now().count());
+  Result<Contents> contents = ReadNewestOf(files_, wanted, deps_.metadata.wall_clock.Now().count());
   if (contents && contents->server.damage.empty()) {
     manifest_.clear();
     for (const ArchivedRepository& listed : contents->repositories) {
@@ -356,15 +355,15 @@ Status Rehearser::ReadManifest(PartitionId partition, bool must_exist) {
   if (!contents && (contents.error().code() != Code::kNotFound || !must_exist)) {
     return contents.error();
   }
-  const std::string now = std::to_string(deps_.node.wall_clock().Now().count());
-  QUORATE_TRY(CommitKeys(deps_.node.meta(), {{kRewriteManifestKey, now}}, deps_.cancelled));
+  const std::string now = std::to_string(deps_.metadata.wall_clock.Now().count());
+  QUORATE_TRY(CommitKeys(deps_.metadata.meta, {{kRewriteManifestKey, now}}, deps_.cancelled));
   return contents ? contents->server.damage.front()
                   : Damaged("server/", "all manifests are missing");
 }
 
 Status Rehearser::Record(PartitionId partition, Rehearsal record, const Status& outcome,
                          std::int64_t begun) {
-  const std::optional<std::string> name = deps_.node.catalog().FindName(partition);
+  const std::optional<std::string> name = deps_.metadata.catalog.FindName(partition);
   if (!name || deps_.cancelled.stop_requested()) {
     return Ok();
   }
@@ -389,8 +388,8 @@ Status Rehearser::Record(PartitionId partition, Rehearsal record, const Status& 
       record.reason = error.message();
     }
   }
-  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));  // It has the claim.
-  return CommitKeys(deps_.node.meta(), {{RehearsalKeyOf(partition), record.Encode()}},
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));  // It has the claim.
+  return CommitKeys(deps_.metadata.meta, {{RehearsalKeyOf(partition), record.Encode()}},
                     deps_.cancelled);
 }
 

@@ -21,7 +21,8 @@
 #include "archive/format/trial_records.h"
 #include "archive/restore/trial.h"
 #include "cluster/common/periodic_tasks.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 #include "env/wall_clock.h"
 
 namespace quorate::archive {
@@ -36,12 +37,13 @@ class Rehearser {
   };
   // All references outlive it.
   struct Deps {
-    cluster::Node& node;
+    const cluster::Metadata& metadata;
+    cluster::RepositoryManager& repositories;
     Trial trial;
     cluster::PeriodicTasks::Deps tasks;  // Its pool may block.
     std::stop_token cancelled;
     std::shared_ptr<TrialIndex> index =
-        std::make_shared<TrialIndex>(node);  // The status may share it.
+        std::make_shared<TrialIndex>(metadata);  // The status may share it.
   };
   Rehearser(ArchiveFiles files, Options options, Deps deps);
 
@@ -72,7 +74,7 @@ class Rehearser {
   Status ReadManifest(PartitionId partition, bool must_exist);
   Status Record(PartitionId partition, Rehearsal record, const Status& outcome, std::int64_t begun);
 
-  std::int64_t Now() const { return deps_.node.wall_clock().NowSeconds(); }
+  std::int64_t Now() const { return deps_.metadata.wall_clock.NowSeconds(); }
   // A pause in seconds, shortened for a short interval.
   std::int64_t Scaled(std::chrono::seconds pause) const;
 

@@ -46,7 +46,8 @@ class RehearserTest : public OneRepositoryFixture {
       return trial_(request);
     };
     Rehearser rehearser(ArchiveFiles(std::make_unique<Folder>(target_, world_.files)), options,
-                        {.node = *world_.node,
+                        {.metadata = world_.node->metadata(),
+                         .repositories = world_.node->repositories(),
                          .trial = counted,
                          .tasks = world_.env().TasksOn(pool_),
                          .cancelled = {}});
@@ -57,7 +58,7 @@ class RehearserTest : public OneRepositoryFixture {
       EXPECT_TRUE(rehearser.RehearseNext());
     }
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
-    return TrialIndex(*world_.node).Summarize(world_.clock.WallUnix()).value();
+    return TrialIndex(world_.node->metadata()).Summarize(world_.clock.WallUnix()).value();
   }
   void FailTrials(Code code) {
     trial_ = [code](const TrialRequest&) { return Error(code, "as told"); };

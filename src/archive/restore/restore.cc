@@ -78,7 +78,7 @@ Error MismatchIn(std::string_view segment) {
   return Damaged(segment, "the references do not match the archived digest");
 }
 
-bool IsTransientRestoreError(const Error& error, const cluster::Node& node) {
+bool IsTransientRestoreError(const Error& error, const cluster::Membership& membership) {
   if (IsBucketFailure(error)) {
     return true;
   }
@@ -87,7 +87,7 @@ bool IsTransientRestoreError(const Error& error, const cluster::Node& node) {
   }
   const Code code = error.code();
   if (code == Code::kConflict) {  // A change of leader ends a batch in this way, too.
-    return node.membership().DescribeNodes().size() > 1;
+    return membership.DescribeNodes().size() > 1;
   }
   return WasInterrupted(code) || code == Code::kResourceExhausted || code == Code::kCancelled ||
          code == Code::kDeadlineExceeded;
@@ -208,7 +208,7 @@ class Restorer {
       QUORATE_TRY(files_.CheckIsThere());
     }
     if (!applied && applied.error().code() != Code::kCorruption && !LacksMoment()) {
-      if (!IsLasting(applied.error(), files_, options_, node_)) {
+      if (!IsLasting(applied.error(), files_, options_, node_.membership(), node_.repositories())) {
         return applied;
       }
       applied = AsLasting(applied.error());
@@ -236,7 +236,7 @@ class Restorer {
     QUORATE_TRY(options_.keeps_all_objects ? Ok() : RemoveObjects());
     if (is_served) {
       QUORATE_TRY(ReportSetBack());
-      QUORATE_TRY(RestorePurgeList(archived_, node_, repository_, options_.origin));
+      QUORATE_TRY(RestorePurgeList(archived_, node_.metadata(), repository_, options_.origin));
     }
     // The later time makes a new base due, after which the archived bytes expire.
     QUORATE_TRY(RecordPurges(/*has_all_files=*/true));
@@ -743,12 +743,13 @@ std::string Restored::DescribeInexact() const {
 }
 
 bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
-               const cluster::Node& node) {
-  if (IsTransientRestoreError(error, node) && !options.gives_up) {
+               const cluster::Membership& membership,
+               const cluster::RepositoryManager& repositories) {
+  if (IsTransientRestoreError(error, membership) && !options.gives_up) {
     return false;
   }
   // Expired credentials, a lost mount and a full disk are faults of no repository.
-  return files.CheckIsThere() && node.repositories().CheckWritable();
+  return files.CheckIsThere() && repositories.CheckWritable();
 }
 
 Error AsLasting(const Error& error) {

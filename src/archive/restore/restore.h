@@ -15,7 +15,9 @@
 #include "archive/format/contents.h"
 #include "archive/format/state_digest.h"
 #include "base/result.h"
+#include "cluster/membership.h"
 #include "cluster/node.h"
+#include "cluster/repository_manager.h"
 
 namespace quorate::archive {
 
@@ -90,7 +92,8 @@ struct Restored {
 
 // Whether an error is a fault of one repository, which another attempt would meet again.
 bool IsLasting(const Error& error, const ArchiveFiles& files, const RestoreOptions& options,
-               const cluster::Node& node);
+               const cluster::Membership& membership,
+               const cluster::RepositoryManager& repositories);
 // Such an error as Restored::end. IsBucketFailure() still holds for it.
 Error AsLasting(const Error& error);
 

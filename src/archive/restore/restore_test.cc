@@ -102,7 +102,8 @@ TEST_F(RestoreTest, ARenameContinuesTheTimelineAndEveryNameFindsIt) {
   }
   EXPECT_EQ(ListTimelines(files_, repository_->partition()).value().size(), 1);
   EXPECT_TRUE(Restore().at("c").end);
-  ASSERT_TRUE(RestoreAccess(ReadContents(files_, {}).value().server, *Restoration().node, Now()));
+  ASSERT_TRUE(RestoreAccess(ReadContents(files_, {}).value().server, Restoration().node->metadata(),
+                            Now()));
   ASSERT_TRUE(txn::AwaitSnapshot(Restoration().node->meta()));
   EXPECT_EQ(RestoredMain("a"), second);
 }
@@ -438,7 +439,8 @@ TEST_F(RestoreTest, ANewBaseMakesUpForDamageBeforeIt) {
   const std::string pack = FilesOf(repository_->partition(), ".pack")[1];
   ASSERT_TRUE(world_.files.WriteFile(target_ + "/" + pack, "rotten"));
   EXPECT_THAT(FindDamage(), ElementsAre("needed: " + pack + ": its bytes have changed"));
-  ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *repository_,
+                    world_.clock.WallUnix(), {}));
 
   const Restored restored = Restore()["a"];
   EXPECT_TRUE(restored.end);
@@ -453,7 +455,8 @@ TEST_F(RestoreTest, TheLeaderGoesOnInATimelineThatARenewalHasBegun) {
   ASSERT_TRUE(world_.node->archive_wait().Await("a"));
   ASSERT_TRUE(world_.files.WriteFile(
       target_ + "/" + FilesOf(repository_->partition(), ".changes").back(), "rotten"));
-  ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *repository_,
+                    world_.clock.WallUnix(), {}));
   const git::ObjectId later = Push(*repository_, "later", {first});
   Finish();
 
@@ -613,7 +616,8 @@ TEST_F(RestoreTest, AForkSharesOnlyABaseThatIsNewerThanThePurgesOfItsOrigin) {
   const PartitionId early = Fork("a", "early", clean)->partition();
   ArchiveAll();
   world_.PassTo(std::chrono::hours(1));  // More than clocks may differ.
-  ASSERT_TRUE(Renew(files_, *world_.node, *repository_, world_.clock.WallUnix(), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *repository_,
+                    world_.clock.WallUnix(), {}));
   const PartitionId late = Fork("a", "late", clean)->partition();
   ArchiveAll();
 
@@ -794,12 +798,12 @@ TEST_F(RestoreTest, DamageBelowServerGivesNoRights) {
     return txn::AwaitSnapshot(world_.node->meta())->FindKey(key).value();
   };
 
-  ASSERT_TRUE(RestoreAccess(server, *world_.node, Now()));
+  ASSERT_TRUE(RestoreAccess(server, world_.node->metadata(), Now()));
   EXPECT_FALSE(find(token));
   EXPECT_FALSE(access::DecodeUser(find(ann).value_or(""))->administrator);
 
   server.records.clear();
-  ASSERT_TRUE(RestoreAccess(server, *world_.node, Now()));
+  ASSERT_TRUE(RestoreAccess(server, world_.node->metadata(), Now()));
   EXPECT_TRUE(find(Key{.kind = Key::Kind::kUser, .first = "restored"}.Encode()))
       << "without users everybody is admitted";
 }

@@ -33,12 +33,12 @@ using Found = Result<std::shared_ptr<cluster::Repository>>;
 constexpr std::size_t kRestoredAtOnce = 6;  // They mostly wait for syncs and for the bucket.
 constexpr std::size_t kKeysAtOnce = 1000;
 
-Found FindOpened(cluster::Node& node, const std::string& name) {
-  return env::Await<Found>([&](auto done) { node.repositories().Find(name, std::move(done)); });
+Found FindOpened(cluster::RepositoryManager& repositories, const std::string& name) {
+  return env::Await<Found>([&](auto done) { repositories.Find(name, std::move(done)); });
 }
 
 // It begins with the objects of `origin`, and with no references.
-Status MakeEmptyFork(cluster::Node& node, const ArchivedRepository& origin,
+Status MakeEmptyFork(cluster::RepositoryManager& repositories, const ArchivedRepository& origin,
                      const ArchivedRepository& fork) {
   const auto stage_head = [&fork](const txn::Snapshot&,
                                   const std::shared_ptr<cluster::Repository>& made,
@@ -49,26 +49,26 @@ Status MakeEmptyFork(cluster::Node& node, const ArchivedRepository& origin,
                : transaction.StageHead(
                      made->id(), {.id = {}, .peeled = std::nullopt, .symref = fork.default_branch});
   };
-  return node.repositories().Fork(
+  return repositories.Fork(
       {.from = origin.name, .to = fork.name, .actor = "quorate", .stage_refs = stage_head});
 }
 
 // Finds what an interrupted restore has made.
-Found FindOrCreate(cluster::Node& node, const ArchivedRepository& archived,
+Found FindOrCreate(cluster::RepositoryManager& repositories, const ArchivedRepository& archived,
                    const ArchivedRepository* origin) {
-  Found found = FindOpened(node, archived.name);
+  Found found = FindOpened(repositories, archived.name);
   if (found || found.error().code() != Code::kNotFound) {
     return found;
   }
-  if (origin != nullptr && MakeEmptyFork(node, *origin, archived)) {
-    return FindOpened(node, archived.name);
+  if (origin != nullptr && MakeEmptyFork(repositories, *origin, archived)) {
+    return FindOpened(repositories, archived.name);
   }
   return env::Await<Found>([&](auto done) {
-    node.repositories().Create({.name = archived.name,
-                                .format = archived.format,
-                                .default_branch = archived.default_branch,
-                                .takes_settings = true},
-                               std::move(done));
+    repositories.Create({.name = archived.name,
+                         .format = archived.format,
+                         .default_branch = archived.default_branch,
+                         .takes_settings = true},
+                        std::move(done));
   });
 }
 
@@ -135,7 +135,9 @@ class ServerRestorer {
         done_.insert(left.extract(archived->partition));
       }
     }
-    return use_ ? Ok() : RecordRestoredFamilies(node_, contents.repositories);
+    return use_ ? Ok()
+                : RecordRestoredFamilies(node_.metadata(), node_.repositories(),
+                                         contents.repositories);
   }
 
  private:
@@ -172,7 +174,8 @@ class ServerRestorer {
                   begun->end.error().code() == Code::kNotFound);
     Restored restored = begun ? *std::move(begun) : Restored{.end = begun.error()};
     if (!is_settled) {
-      if (!IsLasting(restored.end.error(), files_, options_, node_)) {
+      if (!IsLasting(restored.end.error(), files_, options_, node_.membership(),
+                     node_.repositories())) {
         return restored.end;
       }
       restored.end = AsLasting(restored.end.error());
@@ -203,9 +206,10 @@ class ServerRestorer {
     // Without changes, a fork would keep objects that are not its own.
     const bool shares = origin != done_.end() && origin->second->format == archived.format &&
                         !QUORATE_TRY(FindTimeline(files_, archived, options_.until)).empty();
-    const auto repository =
-        QUORATE_TRY(FindOrCreate(node_, archived, shares ? origin->second : nullptr));
-    const Found source = shares ? FindOpened(node_, origin->second->name) : Found(nullptr);
+    const auto repository = QUORATE_TRY(
+        FindOrCreate(node_.repositories(), archived, shares ? origin->second : nullptr));
+    const Found source =
+        shares ? FindOpened(node_.repositories(), origin->second->name) : Found(nullptr);
     RestoreOptions options = options_;
     options.origin = source ? source->get() : nullptr;
     if (hooks_) {
@@ -319,9 +323,9 @@ Result<std::set<std::string>> ListNamesBeforeMoves(const txn::Snapshot& meta,
   return names;
 }
 
-Status MoveSettings(cluster::Node& node, const std::vector<RepeatedMove>& moves) {
+Status MoveSettings(const cluster::Metadata& metadata, const std::vector<RepeatedMove>& moves) {
   for (const RepeatedMove& move : moves) {
-    QUORATE_TRY(node.metadata().ChangeAccess("quorate").Run([&move](txn::Transaction& transaction) {
+    QUORATE_TRY(metadata.ChangeAccess("quorate").Run([&move](txn::Transaction& transaction) {
       return access::StageRenaming(transaction,
                                    {.from = move.from, .to = move.to, .reuses_name = true});
     }));
@@ -337,11 +341,11 @@ Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
   return ServerRestorer(files, options, node, on_restored, use).Run(contents);
 }
 
-Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros,
-                     const std::vector<RepeatedMove>& moves) {
+Status RestoreAccess(const ServerState& server, const cluster::Metadata& metadata,
+                     std::int64_t now_unix_micros, const std::vector<RepeatedMove>& moves) {
   KeyValues values;
   // An interrupted attempt may have moved settings, or written keys that the archive has lost since.
-  const txn::Snapshot before = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  const txn::Snapshot before = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
   QUORATE_TRY(before.ForEachKey("", [&values](std::string_view key, std::string_view) {
     if (access::ParseKey(key)) {
       values[std::string(key)] = std::nullopt;
@@ -364,9 +368,9 @@ Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_
     while (some.size() < kKeysAtOnce && !values.empty()) {
       some.insert(values.extract(values.begin()));
     }
-    QUORATE_TRY(CommitKeys(node.meta(), some, {}));
+    QUORATE_TRY(CommitKeys(metadata.meta, some, {}));
   }
-  return MoveSettings(node, moves);
+  return MoveSettings(metadata, moves);
 }
 
 }  // namespace quorate::archive

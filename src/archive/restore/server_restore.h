@@ -12,6 +12,7 @@
 #include "archive/restore/repeated_moves.h"
 #include "archive/restore/restore.h"
 #include "base/result.h"
+#include "cluster/metadata.h"
 #include "cluster/node.h"
 
 namespace quorate::archive {
@@ -33,7 +34,7 @@ Status RestoreRepositories(const ArchiveFiles& files, const Contents& contents,
 // Gives the node the users of the archive, with their tokens, grants, webhooks and hooks. A damaged file may have taken any
 // right away, so with damage the node gets only users and groups, and admits nobody. The repositories already have the names
 // that `moves` give them, and get their own settings and former names here.
-Status RestoreAccess(const ServerState& server, cluster::Node& node, std::int64_t now_unix_micros,
-                     const std::vector<RepeatedMove>& moves = {});
+Status RestoreAccess(const ServerState& server, const cluster::Metadata& metadata,
+                     std::int64_t now_unix_micros, const std::vector<RepeatedMove>& moves = {});
 
 }  // namespace quorate::archive

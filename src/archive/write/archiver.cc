@@ -64,20 +64,24 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
       segments_(deps.metrics.GetCounter("quorate_archive_segments_total",
                                         "Segments written to the archive", {})),
       identity_({.files = files_,
-                 .node = deps.node,
+                 .metadata = deps.node.metadata(),
                  .random = deps.random,
                  .logger = deps.logger,
                  .cancelled = cancelled_.get_token()}),
       tenure_({.files = files_,
                .identity = identity_,
-               .node = deps.node,
+               .metadata = deps.node.metadata(),
                .clock = deps.clock,
                .logger = deps.logger,
                .cancelled = cancelled_.get_token()}),
-      server_({.tenure = tenure_, .node = deps.node, .clock = deps.clock, .keep = keep}),
+      server_({.tenure = tenure_,
+               .metadata = deps.node.metadata(),
+               .repositories = deps.node.repositories(),
+               .clock = deps.clock,
+               .keep = keep}),
       expiry_(keep, {.files = files_,
                      .identity = identity_,
-                     .node = deps.node,
+                     .metadata = deps.node.metadata(),
                      .clock = deps.clock,
                      .logger = deps.logger,
                      .metrics = deps.metrics,
@@ -510,8 +514,9 @@ Status Archiver::RecordOverdue() {
     }
   }
   lock.Unlock();
-  const std::vector<PartitionId> recorded = QUORATE_TRY(
-      RecordAwaited(deps_.node, identity_.id(), WallMicros(), lagging, cancelled_.get_token()));
+  const std::vector<PartitionId> recorded =
+      QUORATE_TRY(RecordAwaited(deps_.node.metadata(), deps_.node.repositories(), identity_.id(),
+                                WallMicros(), lagging, cancelled_.get_token()));
   lock.Lock();
   for (const PartitionId partition : recorded) {
     if (const auto found = entries_.find(partition); found != entries_.end()) {

@@ -235,7 +235,8 @@ TEST_F(ArchiverTest, TheLeaderContinuesFromTheBaseOfARenewal) {
       target_ + "/" + FilesOf(repository->partition(), ".pack").front(), "rotten"));
   Push(*repository, "needs what the base lacks", {second});
   const git::ObjectId based = Push(*repository, "forced");
-  ASSERT_TRUE(Renew(files_, *world_.node, *repository, world_.clock.WallUnix(), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *repository,
+                    world_.clock.WallUnix(), {}));
   const git::ObjectId last = Push(*repository, "last", {based});
   ASSERT_TRUE(world_.node->archive_wait().Await("a"));
   Finish();

@@ -273,7 +273,8 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
   bool all = true;
   if (QUORATE_TRY(HasChangeAfter(stored, archived_state.archived()))) {
     const RepositoryWriter writer({.files = files_,
-                                   .node = deps_.node,
+                                   .metadata = deps_.node.metadata(),
+                                   .repositories = deps_.node.repositories(),
                                    .repository = *repository,
                                    .stored = stored,
                                    .now_unix_micros = now,
@@ -308,7 +309,7 @@ Status Archiver::NoteArchived(const cluster::StoredRepository& stored, Entry& wo
       .segment = tip->name,
       .transaction_id = tip->transaction_id,
       .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn())),
-      .hooks = QUORATE_TRY(FindWaitingHooks(deps_.node, stored, tip->lsn()))};
+      .hooks = QUORATE_TRY(FindWaitingHooks(deps_.node.metadata(), stored, tip->lsn()))};
   const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
   const auto recorded = QUORATE_TRY(FindPosition(meta, stored.partition, position.archive));
   // The consumers of a follower may be older than the recorded ones.
@@ -328,14 +329,15 @@ Result<bool> Archiver::NeedsBase(const cluster::StoredRepository& stored,
     return false;
   }
   const std::int64_t purged =
-      QUORATE_TRY(FindLastPurgeAround(deps_.node, stored, archived_state.needs()));
+      QUORATE_TRY(FindLastPurgeAround(deps_.node.metadata(), stored, archived_state.needs()));
   const std::int64_t now = WallSeconds();
   return archived_state.HasPurged(keep_, purged, now) || archived_state.HasAged(keep_, now);
 }
 
 // The wait is short, because the purged object expires only after the fork's base.
 bool Archiver::WaitsForBaseOfOrigin(const cluster::StoredRepository& stored, Entry& work) {
-  if (const Result<bool> is_due = IsBaseOfOriginDue(files_, deps_.node, stored, keep_);
+  if (const Result<bool> is_due = IsBaseOfOriginDue(files_, deps_.node.metadata(),
+                                                    deps_.node.repositories(), stored, keep_);
       !is_due || !*is_due) {
     return false;
   }
@@ -368,7 +370,8 @@ Status Archiver::BeginHousekeeping(const Handle& repository,
                        keep_.count() > 0 ? keep_.count() : kHousekeepingPauseSeconds);
   Post([this, repository, stored, now_unix_micros, bases, last = *tip] {
     const RepositoryWriter writer({.files = files_,
-                                   .node = deps_.node,
+                                   .metadata = deps_.node.metadata(),
+                                   .repositories = deps_.node.repositories(),
                                    .repository = *repository,
                                    .stored = stored,
                                    .now_unix_micros = now_unix_micros,

@@ -49,38 +49,38 @@ ExpiryJob::ExpiryJob(std::chrono::seconds keep, Deps deps)
 }
 
 Result<std::optional<ExpiryJob::Pass>> ExpiryJob::ReadPass() const {
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   return Pass::Decode(QUORATE_TRY(meta.FindKey(kExpiryPassKey)).value_or(""));
 }
 
 Status ExpiryJob::RecordPass(const Pass& pass) const {
-  QUORATE_TRY(CommitKeys(deps_.node.meta(), {{kExpiryPassKey, pass.Encode()}}, deps_.cancelled));
-  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+  QUORATE_TRY(CommitKeys(deps_.metadata.meta, {{kExpiryPassKey, pass.Encode()}}, deps_.cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));
   return Ok();
 }
 
 // Without its mount, every file looks missing.
 Status ExpiryJob::RecordVerdict(const Status& verdict) const {
   QUORATE_TRY(deps_.identity.CheckMounted());
-  QUORATE_TRY(RecordExpiry(deps_.node.meta(), verdict, deps_.cancelled));
-  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+  QUORATE_TRY(RecordExpiry(deps_.metadata.meta, verdict, deps_.cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));
   return Ok();
 }
 
 bool ExpiryJob::IsResponsible() const {
-  return keep_.count() > 0 && deps_.node.meta().status().leading &&
-         deps_.node.metadata().running_time.ages_data();
+  return keep_.count() > 0 && deps_.metadata.meta.status().leading &&
+         deps_.metadata.running_time.ages_data();
 }
 
 Status ExpiryJob::SetMetric() const {
   const std::optional<Pass> pass = IsResponsible() ? QUORATE_TRY(ReadPass()) : std::nullopt;
-  const std::int64_t late = pass ? deps_.node.wall_clock().NowSeconds() - pass->due : 0;
+  const std::int64_t late = pass ? deps_.metadata.wall_clock.NowSeconds() - pass->due : 0;
   cluster::ReportOverdue(deps_.metrics, "expiry", std::chrono::seconds(late));
   return Ok();
 }
 
 Result<bool> ExpiryJob::IsDue() {
-  const env::WallClock& wall = deps_.node.wall_clock();
+  const env::WallClock& wall = deps_.metadata.wall_clock;
   if (!IsResponsible()) {
     return false;
   }
@@ -114,7 +114,7 @@ void ExpiryJob::Run() {
 }
 
 Status ExpiryJob::RunPass() {
-  const std::int64_t begun = deps_.node.wall_clock().NowSeconds();
+  const std::int64_t begun = deps_.metadata.wall_clock.NowSeconds();
   QUORATE_TRY(deps_.confirm_alone());
   Pass pass = QUORATE_TRY(ReadPass()).value_or(Pass{.due = begun});
   pass.due = std::min(pass.due, begun);
@@ -137,7 +137,7 @@ Status ExpiryJob::RunPass() {
                                 .on_end = [&] { return RecordPass({.due = pass.due}); }};
   const ExpiryWitnesses witnesses{
       .trial = deps_.trial,
-      .is_live = [this](PartitionId id) { return deps_.node.catalog().FindName(id).has_value(); },
+      .is_live = [this](PartitionId id) { return deps_.metadata.catalog.FindName(id).has_value(); },
       .confirm = deps_.confirm_alone};
   std::size_t deleted = 0;
   const auto since = Expire(

@@ -18,7 +18,7 @@
 #include "archive/write/identity.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
@@ -31,7 +31,7 @@ class ExpiryJob {
   struct Deps {
     ArchiveFiles& files;
     const ArchiveIdentity& identity;
-    cluster::Node& node;
+    const cluster::Metadata& metadata;
     const env::Clock& clock;
     env::Logger& logger;
     env::Metrics& metrics;

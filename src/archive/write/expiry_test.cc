@@ -249,7 +249,8 @@ TEST_F(ExpiryTest, ADamagedForkKeepsOnlyThePacksOfItsOrigins) {
   ExpectRefusal(origin, "c: ");
   EXPECT_EQ(CountPacks(Plan(), other), 2);
 
-  ASSERT_TRUE(Renew(files_, *world_.node, *fork, world_.clock.WallUnix(), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *fork,
+                    world_.clock.WallUnix(), {}));
   const ExpiryPlan cured = Plan();
   EXPECT_THAT(cured.refusals, IsEmpty());
   EXPECT_EQ(CountPacks(cured, origin), 0);
@@ -342,7 +343,8 @@ TEST_F(ExpiryTest, FilesThatAreDatedBehindAreNotOld) {
   ArchiveAll();
   world_.clock.ahead = days(21 - 365);
   Push(*repository, "second", {first});
-  ASSERT_TRUE(Renew(files_, *world_.node, *repository, world_.clock.WallUnix(), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *repository,
+                    world_.clock.WallUnix(), {}));
   ArchiveAll();
   world_.PassTo(days(21));
   ArchiveAll();
@@ -443,7 +445,8 @@ TEST_F(ExpiryTest, AFolderThatIsNewerThanAllManifestsStays) {
   world_.PassTo(days(31));
   const Handle unlisted = world_.Create("unlisted").value();
   Push(*unlisted, "first");
-  ASSERT_TRUE(Renew(files_, *world_.node, *unlisted, world_.clock.WallUnix() + days(1), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *unlisted,
+                    world_.clock.WallUnix() + days(1), {}));
 
   EXPECT_EQ(CountPacks(Plan(), unlisted->partition()), 0);
 }
@@ -454,7 +457,8 @@ TEST_F(ExpiryTest, AnUnlistedFolderStaysEvenIfItIsDatedBehind) {
   world_.PassTo(days(31));
   const Handle unlisted = world_.Create("unlisted").value();
   Push(*unlisted, "first");
-  ASSERT_TRUE(Renew(files_, *world_.node, *unlisted, world_.clock.WallUnix() - days(365), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *unlisted,
+                    world_.clock.WallUnix() - days(365), {}));
 
   const ExpiryPlan plan = Plan();
   EXPECT_TRUE(plan.since);
@@ -604,7 +608,8 @@ TEST_F(PurgedForkTest, AForkDoesNotMoveToADamagedBase) {
   ArchiveAll();
   RewriteAndPurge("a", secret);
   world_.PassTo(days(1));
-  ASSERT_TRUE(Renew(files_, *world_.node, *Find("a"), world_.clock.WallUnix(), {}));
+  ASSERT_TRUE(Renew(files_, world_.node->metadata(), world_.node->repositories(), *Find("a"),
+                    world_.clock.WallUnix(), {}));
   ASSERT_TRUE(world_.files.WriteFile(
       target_ + "/" + PackOf(Find("a")->partition(), StartOf("a")).path, "rotten"));
   ArchiveOn(1, 1);
@@ -619,7 +624,7 @@ class ExpiryJobTest : public ExpiryTest {
     ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
     WriteHeartbeat();
     identity_.emplace(ArchiveIdentity::Deps{.files = files_,
-                                            .node = *world_.node,
+                                            .metadata = world_.node->metadata(),
                                             .random = world_.random,
                                             .logger = world_.logger,
                                             .cancelled = {}});
@@ -628,7 +633,7 @@ class ExpiryJobTest : public ExpiryTest {
         kKeep,
         ExpiryJob::Deps{.files = files_,
                         .identity = *identity_,
-                        .node = *world_.node,
+                        .metadata = world_.node->metadata(),
                         .clock = uptime_,
                         .logger = world_.logger,
                         .metrics = world_.metrics,
@@ -687,7 +692,8 @@ TEST_F(ExpiryJobTest, APassContinuesAcrossRestarts) {
 
   EXPECT_THAT(tried_, ElementsAre("refused", "endless", "endless", "last"));
   EXPECT_EQ(FilesOf(last, ".pack").size(), 1U);
-  EXPECT_THAT(TrialIndex(*world_.node).Summarize({})->not_expired, HasSubstr("refused: as told"));
+  EXPECT_THAT(TrialIndex(world_.node->metadata()).Summarize({})->not_expired,
+              HasSubstr("refused: as told"));
   EXPECT_FALSE(IsOverdue());
 }
 

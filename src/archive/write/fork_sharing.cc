@@ -95,14 +95,14 @@ Status WalkToFork(objects::ObjectStore& origin, objects::ObjectStore& fork,
 
 }  // namespace
 
-Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
+Result<std::int64_t> FindLastPurgeAround(const cluster::Metadata& metadata,
                                          const cluster::StoredRepository& stored,
                                          const std::vector<SharedPack>& needs) {
   std::set<PartitionId> partitions = {stored.partition, stored.identity.forked_from};
   for (const SharedPack& pack : needs) {
     partitions.insert(OwnerOfPack(pack));
   }
-  const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
+  const txn::Snapshot meta = QUORATE_TRY(metadata.meta.LocalSnapshot());
   std::int64_t last = 0;
   for (const PartitionId partition : partitions) {
     const std::int64_t purged = QUORATE_TRY(FindLastPurge(meta, partition));
@@ -111,23 +111,24 @@ Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
   return last;
 }
 
-Result<bool> IsBaseOfOriginDue(const ArchiveFiles& files, cluster::Node& node,
+Result<bool> IsBaseOfOriginDue(const ArchiveFiles& files, const cluster::Metadata& metadata,
+                               const cluster::RepositoryManager& repositories,
                                const cluster::StoredRepository& fork, std::chrono::seconds keep) {
   const Result<cluster::StoredRepository> origin =
-      node.repositories().ReadStored(fork.identity.forked_from);
+      repositories.ReadStored(fork.identity.forked_from);
   if (!origin) {
     return false;
   }
   const ArchivedState state =
       QUORATE_TRY(ArchivedState::Read(files, origin->partition, std::nullopt));
-  const std::int64_t purged = QUORATE_TRY(FindLastPurgeAround(node, *origin, state.needs()));
-  return state.HasPurged(keep, purged, node.wall_clock().NowSeconds());
+  const std::int64_t purged = QUORATE_TRY(FindLastPurgeAround(metadata, *origin, state.needs()));
+  return state.HasPurged(keep, purged, metadata.wall_clock.NowSeconds());
 }
 
 Result<ForkSharing::Shares> ForkSharing::ForFirstSegment() {
   Shares shares = QUORATE_TRY(FindInOrigin());
   if (!shares.needs.empty() &&
-      QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, shares.needs)) != 0) {
+      QUORATE_TRY(FindLastPurgeAround(deps_.metadata, deps_.stored, shares.needs)) != 0) {
     shares.shared = QUORATE_TRY(FindCommon(shares.shared));
   }
   return shares;
@@ -138,7 +139,7 @@ Result<ForkSharing::Shares> ForkSharing::ForBase() {
     return Shares();
   }
   // Later bases rely on this one to have known all earlier purges.
-  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));
   const SegmentChain chain = QUORATE_TRY(ListChain(deps_.files, deps_.stored.partition));
   if (chain.size() == 0) {
     return Shares();
@@ -147,7 +148,8 @@ Result<ForkSharing::Shares> ForkSharing::ForBase() {
   Segment start =
       QUORATE_TRY(ReadIfIntact(deps_.files, deps_.stored.partition, name)).value_or(Segment());
   Shares own{.needs = std::move(start.needs), .shared = std::move(start.shared)};
-  const std::int64_t purged = QUORATE_TRY(FindLastPurgeAround(deps_.node, deps_.stored, own.needs));
+  const std::int64_t purged =
+      QUORATE_TRY(FindLastPurgeAround(deps_.metadata, deps_.stored, own.needs));
   if (purged == 0) {
     return own;
   }
@@ -169,7 +171,7 @@ Result<ForkSharing::Shares> ForkSharing::ForBase() {
 // The origin's segments up to the fork, or up to the first that may have a purged object. Ids of objects mean the same in
 // every history, so this needs no comparison of the two. Damage of the origin is a reason for a copy.
 Result<ForkSharing::Shares> ForkSharing::FindInOrigin() {
-  if (!deps_.node.catalog().FindName(origin())) {
+  if (!deps_.metadata.catalog.FindName(origin())) {
     return Shares();
   }
   const Lsn forked_at = deps_.stored.identity.forked_at;
@@ -304,7 +306,7 @@ Result<bool> ForkSharing::LacksByClosure(const SharedPack& pack, const SegmentNa
 
 // An id of another format names an LFS file, which no pack has.
 Result<ForkSharing::Purges> ForkSharing::ReadPurges(PartitionId partition) const {
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   const std::string prefix = PurgeKeysOf(partition);
   Purges purges;
   QUORATE_TRY(meta.ForEachKey(prefix, [&](std::string_view key, std::string_view time) {
@@ -321,7 +323,7 @@ Result<ForkSharing::Purges> ForkSharing::ReadPurges(PartitionId partition) const
 Result<bool> ForkSharing::IsCertainlyLater(std::int64_t written, std::int64_t purged) const {
   bool is_later =
       written > purged + kPurgeMarginSeconds && written <= deps_.now_unix_micros / 1'000'000;
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   QUORATE_TRY(meta.ForEachKey(kClockFaultKeys, [&](std::string_view key, std::string_view value) {
     if (const std::optional<ClockFault> fault = ParseFault(key, value)) {
       const auto was_shown = [shown = fault->shown](std::int64_t time) {
@@ -339,12 +341,12 @@ objects::ObjectStore* ForkSharing::OpenObjects(PartitionId partition) {
   using Found = Result<std::shared_ptr<cluster::Repository>>;
   const bool is_new = !opened_.contains(partition);
   std::shared_ptr<cluster::Repository>& repository = opened_[partition];
-  if (const std::string name = deps_.node.catalog().FindName(partition).value_or("");
+  if (const std::string name = deps_.metadata.catalog.FindName(partition).value_or("");
       is_new && !name.empty()) {
     const Found found =
-        env::Await<Found>({.timeout = deps_.node.meta().pace().Extend(kOriginOpensWithin),
+        env::Await<Found>({.timeout = deps_.metadata.meta.pace().Extend(kOriginOpensWithin),
                            .cancelled = env::OnStop(deps_.cancelled)},
-                          [&](auto done) { deps_.node.repositories().Find(name, std::move(done)); })
+                          [&](auto done) { deps_.repositories.Find(name, std::move(done)); })
             .value_or(Error(Code::kUnavailable, "the repository does not answer"));
     // Git reads the objects of SHA-256, and needs its directory.
     if (found && (*found)->partition() == partition && (*found)->objects().PrepareForGit()) {

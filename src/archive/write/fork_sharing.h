@@ -21,17 +21,19 @@
 #include "archive/format/archive_files.h"
 #include "archive/format/segment.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 
 namespace quorate::archive {
 
 // When an object was last purged from the repository or from its origin, in seconds since 1970; 0: never.
-Result<std::int64_t> FindLastPurgeAround(cluster::Node& node,
+Result<std::int64_t> FindLastPurgeAround(const cluster::Metadata& metadata,
                                          const cluster::StoredRepository& stored,
                                          const std::vector<SharedPack>& needs);
 
 // Whether a purge has made a base of the fork's origin due. The fork can share more once that is written.
-Result<bool> IsBaseOfOriginDue(const ArchiveFiles& files, cluster::Node& node,
+Result<bool> IsBaseOfOriginDue(const ArchiveFiles& files, const cluster::Metadata& metadata,
+                               const cluster::RepositoryManager& repositories,
                                const cluster::StoredRepository& fork, std::chrono::seconds keep);
 
 class ForkSharing {
@@ -39,7 +41,8 @@ class ForkSharing {
   // All references outlive it.
   struct Deps {
     const ArchiveFiles& files;
-    cluster::Node& node;
+    const cluster::Metadata& metadata;
+    cluster::RepositoryManager& repositories;
     cluster::Repository& repository;
     const cluster::StoredRepository& stored;  // Of `repository`.
     std::int64_t now_unix_micros;

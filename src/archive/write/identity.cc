@@ -45,9 +45,9 @@ Result<ArchiveIdentity::Recorded> ArchiveIdentity::ReadRecorded(const txn::Snaps
   return recorded;
 }
 
-Status ArchiveIdentity::CheckIsOwn(const ArchiveFiles& files, cluster::Node& node) {
+Status ArchiveIdentity::CheckIsOwn(const ArchiveFiles& files, const cluster::Metadata& metadata) {
   const std::string found = QUORATE_TRY(files.ReadId());
-  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
   return !found.empty() && QUORATE_TRY(ReadRecorded(meta)).id == found
              ? Ok()
              : Status(
@@ -60,7 +60,7 @@ Status ArchiveIdentity::Check() {
   std::string found = QUORATE_TRY(deps_.files.ReadId());
   if (const std::string own = id(); !own.empty()) {
     const Recorded recorded =
-        QUORATE_TRY(ReadRecorded(QUORATE_TRY(deps_.node.meta().LocalSnapshot())));
+        QUORATE_TRY(ReadRecorded(QUORATE_TRY(deps_.metadata.meta.LocalSnapshot())));
     if (found == own && recorded.id != own) {
       return Error(Code::kInvalidArgument,
                    fmt::format("another node writes to {}; give every node the same [backup] "
@@ -70,12 +70,13 @@ Status ArchiveIdentity::Check() {
     return found == own ? Ok() : Status(NotThere());
   }
   if (found.empty()) {
-    const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+    const txn::Snapshot meta =
+        QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));
     const Recorded recorded = QUORATE_TRY(ReadRecorded(meta));
     found = QUORATE_TRY(Begin(meta, recorded));
   }
   QUORATE_TRY(Adopt(found));
-  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));  // For the next check.
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));  // For the next check.
   const MutexLock lock(mutex_);
   id_ = found;
   return Ok();
@@ -99,7 +100,8 @@ Result<std::string> ArchiveIdentity::Begin(const txn::Snapshot& meta, const Reco
     if (recorded.text && !places) {
       values[KnownKeyOf(recorded.id)] = PlaceOf(recorded.address);
     }
-    QUORATE_TRY(CommitKeys(deps_.node.meta(), values, deps_.cancelled, {{kIdKey, recorded.text}}));
+    QUORATE_TRY(
+        CommitKeys(deps_.metadata.meta, values, deps_.cancelled, {{kIdKey, recorded.text}}));
   }
   QUORATE_TRY(deps_.files.WriteId(id));
   deps_.logger.Info("archive begun", {{"archive", address}});
@@ -108,7 +110,7 @@ Result<std::string> ArchiveIdentity::Begin(const txn::Snapshot& meta, const Reco
 
 Status ArchiveIdentity::Adopt(const std::string& found) {
   const std::string& address = deps_.files.address();
-  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));
   const Recorded recorded = QUORATE_TRY(ReadRecorded(meta));
   const std::optional<std::string> places = QUORATE_TRY(meta.FindKey(KnownKeyOf(found)));
   if (found.empty() || (recorded.id != found && !places)) {
@@ -125,7 +127,7 @@ Status ArchiveIdentity::Adopt(const std::string& found) {
     values[KnownKeyOf(found)] = places ? *places + " " + PlaceOf(address) : PlaceOf(address);
   }
   return values.empty() ? Ok()
-                        : CommitKeys(deps_.node.meta(), values, deps_.cancelled,
+                        : CommitKeys(deps_.metadata.meta, values, deps_.cancelled,
                                      {{kIdKey, recorded.text}, {KnownKeyOf(found), places}});
 }
 

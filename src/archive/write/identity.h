@@ -17,7 +17,7 @@
 #include "archive/format/archive_files.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
 #include "env/logger.h"
 #include "env/random.h"
 
@@ -28,7 +28,7 @@ class ArchiveIdentity {
   // All references outlive it.
   struct Deps {
     ArchiveFiles& files;
-    cluster::Node& node;
+    const cluster::Metadata& metadata;
     env::Random& random;
     env::Logger& logger;
     std::stop_token cancelled;
@@ -36,7 +36,7 @@ class ArchiveIdentity {
   explicit ArchiveIdentity(Deps deps) : deps_(std::move(deps)) {}
 
   // For a writer beside the archiver: whether `files` has the archive that the cluster writes now.
-  static Status CheckIsOwn(const ArchiveFiles& files, cluster::Node& node);
+  static Status CheckIsOwn(const ArchiveFiles& files, const cluster::Metadata& metadata);
 
   // One thread at a time. kConflict: another node was faster.
   Status Check();

@@ -18,8 +18,12 @@ constexpr std::size_t kOrphansAtOnce = 5000;
 
 }  // namespace
 
-ManifestKeys::ManifestKeys(cluster::Node& node, const env::Clock& clock)
-    : node_(node), clock_(clock), watch_(node.metadata().key_watches.Watch(IsManifestKey)) {
+ManifestKeys::ManifestKeys(const cluster::Metadata& metadata,
+                           cluster::RepositoryManager& repositories, const env::Clock& clock)
+    : metadata_(metadata),
+      repositories_(repositories),
+      clock_(clock),
+      watch_(metadata.key_watches.Watch(IsManifestKey)) {
 }
 
 Status ManifestKeys::AdvanceTo(const txn::Snapshot& meta, const std::string& archive) {
@@ -52,7 +56,7 @@ Status ManifestKeys::AdvanceTo(const txn::Snapshot& meta, const std::string& arc
 
 std::set<PartitionId> ManifestKeys::TakeChangedReplicas() {
   std::set<PartitionId> changed = std::exchange(young_, {});
-  const std::map<PartitionId, Lsn> before = std::exchange(open_, node_.repositories().ListOpen());
+  const std::map<PartitionId, Lsn> before = std::exchange(open_, repositories_.ListOpen());
   for (const auto& [partition, applied] : open_) {
     if (const auto found = before.find(partition);
         found == before.end() || found->second != applied) {
@@ -60,7 +64,7 @@ std::set<PartitionId> ManifestKeys::TakeChangedReplicas() {
     }
   }
   const std::vector<PartitionId> closed =
-      node_.repositories().ClosedSince(closed_cursor_, cluster::Closings::kAll);
+      repositories_.ClosedSince(closed_cursor_, cluster::Closings::kAll);
   changed.insert(closed.begin(), closed.end());
   return changed;
 }
@@ -95,15 +99,16 @@ Status ManifestKeys::Survey(const txn::Snapshot& meta, std::set<PartitionId>& to
 
 Status ManifestKeys::Check(const txn::Snapshot& meta, PartitionId partition) {
   const std::optional<std::string> position = QUORATE_TRY(meta.FindKey(PositionKeyOf(partition)));
-  if (position && !node_.catalog().FindName(partition)) {
+  if (position && !metadata_.catalog.FindName(partition)) {
     orphans_.insert(partition);
   } else {
     orphans_.erase(partition);
   }
   const std::string key = AwaitedKeyOf(partition);
   std::optional<std::string> value = QUORATE_TRY(meta.FindKey(key));
-  if (!value && !(position && IsOfArchive(*position)) && IsVisible(node_, partition)) {
-    const FirstChanges first = FindFirstChanges(node_, partition, node_.wall_clock().Now().count());
+  if (!value && !(position && IsOfArchive(*position)) && IsVisible(metadata_.catalog, partition)) {
+    const FirstChanges first =
+        FindFirstChanges(metadata_, repositories_, partition, metadata_.wall_clock.Now().count());
     if (first.overdue) {
       value = first.overdue->Encode();
     } else if (first.may_exist) {

@@ -20,7 +20,8 @@
 #include "archive/write/positions.h"
 #include "base/result.h"
 #include "cluster/meta/key_watch.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 #include "env/clock.h"
 
 namespace quorate::archive {
@@ -28,7 +29,8 @@ namespace quorate::archive {
 class ManifestKeys {
  public:
   // Both outlive it.
-  ManifestKeys(cluster::Node& node, const env::Clock& clock);
+  ManifestKeys(const cluster::Metadata& metadata, cluster::RepositoryManager& repositories,
+               const env::Clock& clock);
 
   // `archive` is the id of the archive, or empty while that is unknown.
   Status AdvanceTo(const txn::Snapshot& meta, const std::string& archive);
@@ -51,7 +53,8 @@ class ManifestKeys {
   void SetAwaited(const std::string& key, std::optional<std::string> value);
   bool IsOfArchive(std::string_view position) const { return position.starts_with(archive_); }
 
-  cluster::Node& node_;
+  const cluster::Metadata& metadata_;
+  cluster::RepositoryManager& repositories_;
   const env::Clock& clock_;
   const std::shared_ptr<cluster::KeyWatch> watch_;
   cluster::KeyDifferences differences_;

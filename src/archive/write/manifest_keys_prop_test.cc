@@ -141,8 +141,9 @@ class ManifestKeysPropTest : public cluster::ClusterTest,
     }));
     const auto all = node.repositories().List().value();
     for (const cluster::RepositoryDescription& one : all) {
-      const auto overdue =
-          FindFirstChanges(node, one.partition, node.wall_clock().Now().count()).overdue;
+      const auto overdue = FindFirstChanges(node.metadata(), node.repositories(), one.partition,
+                                            node.wall_clock().Now().count())
+                               .overdue;
       if (overdue && !FindPosition(meta, one.partition, archive_).value()) {
         records.emplace(AwaitedKeyOf(one.partition), overdue->Encode());
       }

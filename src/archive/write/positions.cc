@@ -7,7 +7,6 @@
 
 #include "base/bytes.h"
 #include "cluster/common/versions.h"
-#include "cluster/node.h"
 #include "env/wait.h"
 #include "hooks/target.h"
 #include "hooks/webhook_state.h"
@@ -107,13 +106,13 @@ Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
   return consumers;
 }
 
-Result<std::map<std::string, Lsn>> FindWaitingHooks(cluster::Node& node,
+Result<std::map<std::string, Lsn>> FindWaitingHooks(const cluster::Metadata& metadata,
                                                     const cluster::StoredRepository& stored,
                                                     Lsn archived) {
-  if (node.version().in_use() < cluster::kVersionOfEventStarts) {
+  if (metadata.version.in_use() < cluster::kVersionOfEventStarts) {
     return hooks::Positions();
   }
-  return hooks::FindWaiting(node.access(), stored, archived, node.wall_clock());
+  return hooks::FindWaiting(metadata.access, stored, archived, metadata.wall_clock);
 }
 
 Status RecordPositions(txn::TransactionManager& meta,

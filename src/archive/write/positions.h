@@ -17,11 +17,12 @@
 #include "archive/format/segment.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "cluster/common/repository.h"
+#include "cluster/metadata.h"
 #include "git/object/object_id.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {
-class Node;
 struct StoredRepository;
 }  // namespace quorate::cluster
 
@@ -57,7 +58,7 @@ Result<std::optional<ArchivedPosition>> FindPosition(const txn::Snapshot& meta,
 Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
                                                  RepositoryId repository, Lsn archived);
 // The same for ArchivedPosition::hooks. It is empty before kVersionOfEventStarts.
-Result<std::map<std::string, Lsn>> FindWaitingHooks(cluster::Node& node,
+Result<std::map<std::string, Lsn>> FindWaitingHooks(const cluster::Metadata& metadata,
                                                     const cluster::StoredRepository& stored,
                                                     Lsn archived);
 // When an object or LFS file of the partition was last purged, in seconds since 1970; 0: never.

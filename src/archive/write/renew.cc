@@ -12,22 +12,22 @@ namespace {
 constexpr std::string_view kRenewalKeys = "archive/renewed/";
 
 // The leader may have written segments meanwhile that begin before the base. It must write those changes again.
-Status RecordRenewal(cluster::Node& node, PartitionId renewed, std::chrono::microseconds now,
-                     const std::stop_token& cancelled) {
+Status RecordRenewal(const cluster::Metadata& metadata, PartitionId renewed,
+                     std::chrono::microseconds now, const std::stop_token& cancelled) {
   const auto key_of = [](PartitionId partition) {
     return std::string(kRenewalKeys) + std::to_string(partition.value);
   };
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(transaction.StageKey(key_of(renewed), std::nullopt, std::to_string(now.count())));
     for (const auto& [partition, text] : QUORATE_TRY(ReadRenewals(transaction.snapshot()))) {
-      if (!node.catalog().FindName(partition)) {
+      if (!metadata.catalog.FindName(partition)) {
         QUORATE_TRY(transaction.StageKey(key_of(partition), std::nullopt, std::nullopt));
       }
     }
     return Ok();
   };
   return txn::StatusOf(
-      txn::RunTransaction(node.meta(), {.cancelled = env::OnStop(cancelled)}, stage));
+      txn::RunTransaction(metadata.meta, {.cancelled = env::OnStop(cancelled)}, stage));
 }
 
 }  // namespace
@@ -61,29 +61,30 @@ Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_tok
   return Ok();
 }
 
-Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
+Result<Lsn> Renew(ArchiveFiles& files, const cluster::Metadata& metadata,
+                  cluster::RepositoryManager& repositories, cluster::Repository& repository,
                   std::chrono::microseconds now, const std::stop_token& cancelled) {
   const std::string id = QUORATE_TRY(files.ReadId());
-  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta(), cancelled));
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta, cancelled));
   const std::optional<Contest> contest = QUORATE_TRY(ReadWriters(meta, id)).contest;
   QUORATE_TRY(contest && contest->state == Contest::State::kYielded ? contest->Describe() : Ok());
   ArchivedState archived_state =
       QUORATE_TRY(ArchivedState::Read(files, repository.partition(), contest));
   QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
-  cluster::StoredRepository stored =
-      QUORATE_TRY(node.repositories().ReadStored(repository.partition()));
+  cluster::StoredRepository stored = QUORATE_TRY(repositories.ReadStored(repository.partition()));
   if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {
     if (QUORATE_TRY(archived_state.Fits(stored))) {
       return Lsn{};
     }
     QUORATE_TRY(CommitNeutralChanges(repository, cancelled));
-    stored = QUORATE_TRY(node.repositories().ReadStored(repository.partition()));
+    stored = QUORATE_TRY(repositories.ReadStored(repository.partition()));
   }
   if (!QUORATE_TRY(archived_state.Fits(stored))) {
     archived_state.BeginTimeline();
   }
   const RepositoryWriter writer({.files = files,
-                                 .node = node,
+                                 .metadata = metadata,
+                                 .repositories = repositories,
                                  .repository = repository,
                                  .stored = stored,
                                  .now_unix_micros = now.count(),
@@ -101,10 +102,10 @@ Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository&
         .segment = tip->name,
         .transaction_id = tip->transaction_id,
         .consumers = QUORATE_TRY(FindConsumers(stored.snapshot, stored.id, tip->lsn())),
-        .hooks = QUORATE_TRY(FindWaitingHooks(node, stored, tip->lsn()))};
-    QUORATE_TRY(RecordPositions(node.meta(), {{stored.partition, position}}, cancelled));
+        .hooks = QUORATE_TRY(FindWaitingHooks(metadata, stored, tip->lsn()))};
+    QUORATE_TRY(RecordPositions(metadata.meta, {{stored.partition, position}}, cancelled));
     QUORATE_TRY(writer.WriteBase(*tip));
-    QUORATE_TRY(RecordRenewal(node, stored.partition, now, cancelled));
+    QUORATE_TRY(RecordRenewal(metadata, stored.partition, now, cancelled));
   }
   return archived_state.archived();
 }

@@ -10,7 +10,8 @@
 #include "archive/format/archive_files.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 
 namespace quorate::archive {
 
@@ -18,7 +19,8 @@ namespace quorate::archive {
 // base; 0: the repository has no changes, here or in the archive.
 // Works beside the archiver, which then continues from the base.
 // REQUIRES: `files` is the cluster's archive. Blocks.
-Result<Lsn> Renew(ArchiveFiles& files, cluster::Node& node, cluster::Repository& repository,
+Result<Lsn> Renew(ArchiveFiles& files, const cluster::Metadata& metadata,
+                  cluster::RepositoryManager& repositories, cluster::Repository& repository,
                   std::chrono::microseconds now, const std::stop_token& cancelled);
 
 // A timeline begins with a change. For a repository that has none, this adds a setting and removes it again. Blocks.

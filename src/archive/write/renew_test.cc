@@ -57,7 +57,8 @@ class RenewCrashTest : public OneRepositoryFixture {
       }
     });
     ArchiveFiles files(std::make_unique<Folder>(target_, disk, "renew"));
-    return Renew(files, *world_.node, *repository_, world_.clock.WallUnix(), cancelled);
+    return Renew(files, world_.node->metadata(), world_.node->repositories(), *repository_,
+                 world_.clock.WallUnix(), cancelled);
   }
 
   void ExpectEachCrashIsRestored() {

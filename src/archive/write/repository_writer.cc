@@ -54,12 +54,11 @@ Segment RepositoryWriter::NewSegment(std::uint32_t timeline, const Tip* before) 
 
 Result<bool> RepositoryWriter::WaitsForOrigin(const ArchivedState& archived_state) const {
   const cluster::RepositoryIdentity& fork = deps_.stored.identity;
-  if (archived_state.tip() || !deps_.node.catalog().FindName(fork.forked_from)) {
+  if (archived_state.tip() || !deps_.metadata.catalog.FindName(fork.forked_from)) {
     return false;
   }
   // The origin may have been empty, or have no replica here.
-  const Result<cluster::StoredRepository> origin =
-      deps_.node.repositories().ReadStored(fork.forked_from);
+  const Result<cluster::StoredRepository> origin = deps_.repositories.ReadStored(fork.forked_from);
   return origin && QUORATE_TRY(FindStamp(*origin, fork.forked_at)) &&
          QUORATE_TRY(ListChain(deps_.files, fork.forked_from)).end() < fork.forked_at;
 }
@@ -81,7 +80,8 @@ Result<bool> RepositoryWriter::Append(ArchivedState& archived_state) const {
 
 Status RepositoryWriter::ShareWithOrigin(Segment& segment, SegmentName::Kind kind) const {
   ForkSharing sharing({.files = deps_.files,
-                       .node = deps_.node,
+                       .metadata = deps_.metadata,
+                       .repositories = deps_.repositories,
                        .repository = deps_.repository,
                        .stored = deps_.stored,
                        .now_unix_micros = deps_.now_unix_micros,
@@ -264,7 +264,7 @@ Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const T
 SegmentName RepositoryWriter::NameBeside(SegmentName name, SegmentName::Kind kind) const {
   constexpr std::size_t kTagDigits = 16;
   name.kind = kind;
-  name.tag = Sha256(deps_.node.meta().NewTransactionId().bytes).ToHex().substr(0, kTagDigits);
+  name.tag = Sha256(deps_.metadata.meta.NewTransactionId().bytes).ToHex().substr(0, kTagDigits);
   return name;
 }
 

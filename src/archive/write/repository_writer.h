@@ -16,7 +16,8 @@
 #include "archive/format/segment.h"
 #include "archive/write/archived_state.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 
 namespace quorate::archive {
 
@@ -25,7 +26,8 @@ class RepositoryWriter {
   // All references outlive it.
   struct Deps {
     ArchiveFiles& files;
-    cluster::Node& node;
+    const cluster::Metadata& metadata;
+    cluster::RepositoryManager& repositories;
     cluster::Repository& repository;
     const cluster::StoredRepository& stored;  // Of `repository`.
     std::int64_t now_unix_micros;             // Not later than the snapshot.

@@ -24,7 +24,8 @@ class RepositoryWriterTest : public OneRepositoryFixture {
         world_.node->repositories().ReadStored(repository_->partition()).value();
     ArchivedState state = ArchivedState::Read(files_, stored.partition, {}).value();
     const RepositoryWriter writer({.files = files_,
-                                   .node = *world_.node,
+                                   .metadata = world_.node->metadata(),
+                                   .repositories = world_.node->repositories(),
                                    .repository = *repository_,
                                    .stored = stored,
                                    .now_unix_micros = Now(),

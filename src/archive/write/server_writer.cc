@@ -42,10 +42,10 @@ void ServerWriter::ReadClock() {
   if (has_paused && leads_ && !stepped_ && last - noted_unix_micros_ > kClockSlack) {
     Queue({.unix_micros = last, .lsn = noted_lsn_}, {}, false);
   }
-  const bool is_set = steps_.Note(monotonic, deps_.node.wall_clock().Now());
-  if (const auto ahead = deps_.node.wall_clock().FindDifference()) {
+  const bool is_set = steps_.Note(monotonic, deps_.metadata.wall_clock.Now());
+  if (const auto ahead = deps_.metadata.wall_clock.FindDifference()) {
     steps_.NoteDifference(*ahead);
-    steps_.NoteError(deps_.node.wall_clock().FindError());
+    steps_.NoteError(deps_.metadata.wall_clock.FindError());
   }
   if (is_set && leads_ && !stepped_.exchange(true) && before > noted_unix_micros_) {
     Queue({.unix_micros = before, .lsn = noted_lsn_}, {}, false);
@@ -59,7 +59,7 @@ void ServerWriter::ReadClock() {
 
 Status ServerWriter::Observe(bool last, const std::string& archive) {
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
-  const auto status = deps_.node.meta().status();
+  const auto status = deps_.metadata.meta.status();
   // A leader acknowledges an entry before it applies it.
   const Mark mark{.lsn = Lsn{status.applied.value + status.in_flight}, .time = now};
   QUORATE_TRY(ReadKeys(last, archive));
@@ -73,7 +73,7 @@ Status ServerWriter::Observe(bool last, const std::string& archive) {
 
 Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
   ReadClock();
-  const auto status = deps_.node.meta().status();
+  const auto status = deps_.metadata.meta.status();
   if (!status.leading) {
     keys_.reset();
   }
@@ -86,7 +86,7 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
   {
     const MutexLock lock(mutex_);
     if (stepped_ && status.applied <= noted_lsn_) {
-      to_commit_[kRewriteManifestKey] = std::to_string(deps_.node.wall_clock().Now().count());
+      to_commit_[kRewriteManifestKey] = std::to_string(deps_.metadata.wall_clock.Now().count());
       return Ok();
     }
     const bool is_full = pending_.size() >= kPendingFilesMax || pending_keys_ >= kPendingKeysMax;
@@ -97,10 +97,10 @@ Status ServerWriter::ReadKeys(bool last, const std::string& archive) {
     }
   }
   if (keys_ == nullptr) {
-    keys_ = std::make_unique<ManifestKeys>(deps_.node, deps_.clock);
+    keys_ = std::make_unique<ManifestKeys>(deps_.metadata, deps_.repositories, deps_.clock);
   }
-  const txn::Snapshot snapshot = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
-  if (!deps_.node.meta().status().leading) {
+  const txn::Snapshot snapshot = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
+  if (!deps_.metadata.meta.status().leading) {
     return Ok();  // The snapshot may be of the next leader's term.
   }
   QUORATE_TRY(keys_->AdvanceTo(snapshot, archive));
@@ -150,7 +150,7 @@ Status ServerWriter::NoteKeys(const txn::Snapshot& snapshot, bool is_due, bool l
 
 // The first file with a running time begins the retention time, so it does not wait.
 std::chrono::seconds ServerWriter::FindHeartbeat() const {
-  if (!deps_.node.metadata().running_time.ages_data()) {
+  if (!deps_.metadata.running_time.ages_data()) {
     return kHeartbeat;
   }
   return noted_progress_ ? std::min<std::chrono::seconds>(kHeartbeat, SweepInterval(deps_.keep))
@@ -159,7 +159,7 @@ std::chrono::seconds ServerWriter::FindHeartbeat() const {
 
 Result<std::optional<ClusterProgress>> ServerWriter::FindProgress(
     const txn::Snapshot& snapshot) const {
-  cluster::RunningTime& time = deps_.node.metadata().running_time;
+  cluster::RunningTime& time = deps_.metadata.running_time;
   if (!time.ages_data()) {
     return std::optional<ClusterProgress>();
   }
@@ -203,7 +203,7 @@ Result<ManifestFile> ServerWriter::TakeFile(const txn::Snapshot& snapshot, bool 
 }
 
 void ServerWriter::Queue(const ManifestFileName& name, ManifestFile file, bool begins_term) {
-  file.cluster = HexEncode(deps_.node.metadata().cluster_id);
+  file.cluster = HexEncode(deps_.metadata.cluster_id);
   file.keep_seconds = deps_.keep.count();
   file.progress = noted_progress_;
   file.begins_term = begins_term ? noted_term_.value : 0;
@@ -235,15 +235,15 @@ Status ServerWriter::Flush() {
 }
 
 std::optional<Term> ServerWriter::FindLeadingTerm() const {
-  if (!deps_.node.meta().status().leading) {
+  if (!deps_.metadata.meta.status().leading) {
     return std::nullopt;
   }
-  const Result<txn::Snapshot> snapshot = deps_.node.meta().LocalSnapshot();
+  const Result<txn::Snapshot> snapshot = deps_.metadata.meta.LocalSnapshot();
   return snapshot ? std::optional(snapshot->position().term) : std::nullopt;
 }
 
 std::optional<std::chrono::nanoseconds> ServerWriter::FindLag() const {
-  const auto status = deps_.node.meta().status();
+  const auto status = deps_.metadata.meta.status();
   const std::optional<Term> term = FindLeadingTerm();
   const MutexLock lock(mutex_);
   const std::chrono::nanoseconds now = deps_.clock.Monotonic();
@@ -265,7 +265,7 @@ bool ServerWriter::AwaitsFirstFile() const {
 }
 
 bool ServerWriter::HasWrittenAll() const {
-  const auto status = deps_.node.meta().status();
+  const auto status = deps_.metadata.meta.status();
   const MutexLock lock(mutex_);
   return pending_.empty() && (!status.leading || status.applied <= seen_.lsn);
 }

@@ -27,7 +27,8 @@
 #include "archive/write/tenure.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
+#include "cluster/repository_manager.h"
 #include "env/clock.h"
 
 namespace quorate::archive {
@@ -37,7 +38,8 @@ class ServerWriter {
   // All references outlive it.
   struct Deps {
     Tenure& tenure;
-    cluster::Node& node;
+    const cluster::Metadata& metadata;
+    cluster::RepositoryManager& repositories;
     const env::Clock& clock;
     std::chrono::seconds keep;
   };
@@ -58,7 +60,7 @@ class ServerWriter {
   // Whether Observe() has seen all that is applied, and Flush() has written it.
   bool HasWrittenAll() const;
   bool has_deferred() const {
-    return (deferred_ || stepped_) && deps_.node.meta().status().leading;
+    return (deferred_ || stepped_) && deps_.metadata.meta.status().leading;
   }
   // Keys that the caller should commit: the positions of repositories that no longer exist, as removals, and after a step of
   // the clock kRewriteManifestKey and the record of its fault.

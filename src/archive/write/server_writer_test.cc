@@ -39,19 +39,22 @@ class ServerWriterTest : public ArchiveFixture {
     ArchiveFixture::SetUp();
     ASSERT_TRUE(txn::AwaitSnapshot(meta()));
     identity_.emplace(ArchiveIdentity::Deps{.files = files_,
-                                            .node = *world_.node,
+                                            .metadata = world_.node->metadata(),
                                             .random = world_.random,
                                             .logger = world_.logger,
                                             .cancelled = {}});
     ASSERT_TRUE(identity_.value().Check());
     tenure_.emplace(Tenure::Deps{.files = files_,
                                  .identity = identity_.value(),
-                                 .node = *world_.node,
+                                 .metadata = world_.node->metadata(),
                                  .clock = clock_,
                                  .logger = world_.logger,
                                  .cancelled = {}});
-    writer_.emplace(ServerWriter::Deps{
-        .tenure = tenure_.value(), .node = *world_.node, .clock = clock_, .keep = {}});
+    writer_.emplace(ServerWriter::Deps{.tenure = tenure_.value(),
+                                       .metadata = world_.node->metadata(),
+                                       .repositories = world_.node->repositories(),
+                                       .clock = clock_,
+                                       .keep = {}});
   }
 
   txn::TransactionManager& meta() { return world_.node->meta(); }

@@ -51,19 +51,19 @@ bool Tenure::HasPassed(std::chrono::seconds span, std::int64_t since) const {
 }
 
 Result<Writers> Tenure::ReadRecorded() const {
-  const txn::Snapshot meta = QUORATE_TRY(deps_.node.meta().LocalSnapshot());
+  const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   return ReadWriters(meta, deps_.identity.id());
 }
 
 Status Tenure::Record(const KeyValues& values) const {
-  QUORATE_TRY(CommitKeys(deps_.node.meta(), values, deps_.cancelled));
-  QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled));
+  QUORATE_TRY(CommitKeys(deps_.metadata.meta, values, deps_.cancelled));
+  QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));
   return Ok();
 }
 
 // This read has all that was committed before a listing. If the term is still the same, no later leader wrote what it shows.
 Result<bool> Tenure::IsCurrent(Term term) const {
-  return QUORATE_TRY(txn::AwaitSnapshot(deps_.node.meta(), deps_.cancelled)).position().term ==
+  return QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled)).position().term ==
          term;
 }
 
@@ -182,15 +182,15 @@ void Tenure::NoteFormer(const Manifests& names, std::int64_t now) {
 }
 
 bool Tenure::Leads() const {
-  const Result<txn::Snapshot> meta = deps_.node.meta().LocalSnapshot();
-  return deps_.node.meta().status().leading && meta && meta->position().term == held_.term;
+  const Result<txn::Snapshot> meta = deps_.metadata.meta.LocalSnapshot();
+  return deps_.metadata.meta.status().leading && meta && meta->position().term == held_.term;
 }
 
 Status Tenure::Watch(bool at_once) {
   const MutexLock lock(mutex_);
   const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
   // Only the leader of the term can need its keys.
-  if (const auto meta = deps_.node.meta().LocalSnapshot();
+  if (const auto meta = deps_.metadata.meta.LocalSnapshot();
       meta && meta->position().term > held_.term) {
     held_.state = {};
   }
@@ -207,7 +207,7 @@ Status Tenure::Watch(bool at_once) {
 bool Tenure::SeemsAlone() {
   const MutexLock lock(mutex_);
   const Result<Writers> recorded = ReadRecorded();
-  return recorded && recorded->IsSettled(deps_.node.wall_clock().Now()) && Leads() &&
+  return recorded && recorded->IsSettled(deps_.metadata.wall_clock.Now()) && Leads() &&
          HasPassed(held_.awaits_answer, held_.begun_at);
 }
 

@@ -24,7 +24,7 @@
 #include "archive/write/positions.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/wall_clock.h"
@@ -37,7 +37,7 @@ class Tenure {
   struct Deps {
     ArchiveFiles& files;
     const ArchiveIdentity& identity;
-    cluster::Node& node;
+    const cluster::Metadata& metadata;
     const env::Clock& clock;
     env::Logger& logger;
     std::stop_token cancelled;
@@ -89,7 +89,7 @@ class Tenure {
     std::int64_t sighted_at = 0;
   };
 
-  std::int64_t Now() const { return deps_.node.wall_clock().Now().count(); }
+  std::int64_t Now() const { return deps_.metadata.wall_clock.Now().count(); }
   bool HasPassed(std::chrono::seconds span, std::int64_t since) const;
   Result<Writers> ReadRecorded() const;
   Status Record(const KeyValues& values) const;

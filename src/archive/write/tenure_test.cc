@@ -248,14 +248,14 @@ TEST_F(TenureTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
   ArchiveAll();
   ArchiveFiles files(std::make_unique<UnansweringFolder>(target_, world_.files));
   ArchiveIdentity identity({.files = files,
-                            .node = *world_.node,
+                            .metadata = world_.node->metadata(),
                             .random = world_.random,
                             .logger = world_.logger,
                             .cancelled = {}});
   ASSERT_TRUE(identity.Check());
   Tenure tenure({.files = files,
                  .identity = identity,
-                 .node = *world_.node,
+                 .metadata = world_.node->metadata(),
                  .clock = world_.clock,
                  .logger = world_.logger,
                  .cancelled = {}});

@@ -50,8 +50,9 @@ Status ServerInfo(Context& context, const gitaly::ServerInfoRequest& /*request*/
   for (const std::string& storage : backend.options.storages) {
     // Without its id GitLab might take the storage for another one.
     if (!node.access().FindStorage(storage)) {
-      QUORATE_TRY(
-          context.worker().Command([&] { return EnsureStorage(node, backend.random, storage); }));
+      QUORATE_TRY(context.worker().Command([&] {
+        return EnsureStorage(node.metadata(), node.repositories(), backend.random, storage);
+      }));
     }
     const std::optional<std::string> id = node.access().FindStorage(storage);
     QUORATE_TRY(id ? Ok() : Error(Code::kUnavailable, "the storage is being created"));

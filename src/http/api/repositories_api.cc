@@ -65,20 +65,21 @@ Result<T> AboutName(Result<T> result) {
   return AboutField("name", std::move(result), Code::kAlreadyExists);
 }
 
-Status CheckReplicas(std::int64_t replicas, const cluster::Node& node) {
+Status CheckReplicas(std::int64_t replicas, const cluster::Membership& membership) {
   if (replicas == 1 ||
-      (replicas > 1 && std::cmp_less_equal(replicas, node.membership().CountReplicasKept()))) {
+      (replicas > 1 && std::cmp_less_equal(replicas, membership.CountReplicasKept()))) {
     return Ok();
   }
   return Error(
       Code::kInvalidArgument,
       fmt::format("{} replicas: the cluster decides, and keeps {}. See `quorate cluster replicas`",
-                  replicas, node.membership().CountReplicasKept()));
+                  replicas, membership.CountReplicasKept()));
 }
 
 Result<cluster::CreateRepositoryOptions> ParseCreate(const Request& request,
                                                      const JsonRequest& json) {
-  QUORATE_TRY(CheckReplicas(QUORATE_TRY(json.Number("replicas")).value_or(1), request.node()));
+  QUORATE_TRY(
+      CheckReplicas(QUORATE_TRY(json.Number("replicas")).value_or(1), request.node().membership()));
   const auto format =
       git::ParseFormatName(QUORATE_TRY(json.Text("object_format")).value_or("sha1"));
   if (!format) {

@@ -63,8 +63,8 @@ Result<Json> ReachedJson(const service::Services& services, cluster::Repository&
 
 // A fork or a restored copy may have the objects, too. The caller hears only how many there are of those that it may not read.
 Status AddRelatives(const Request& request, Json& json) {
-  std::vector<std::string> names =
-      QUORATE_TRY(service::ListRelatives(request.node(), request.repository->partition()));
+  std::vector<std::string> names = QUORATE_TRY(
+      service::ListRelatives(request.node().metadata(), request.repository->partition()));
   json["hidden_forks"] = std::erase_if(names, [&request](const std::string& name) {
     return !request.Allows(service::Action::kRead, name);
   });
@@ -190,14 +190,14 @@ struct GcOptions {
   bool lfs_without_pointers = false;
 };
 
-Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const GcOptions& options,
-                    const JobHandle& job) {
+Result<Json> Repack(cluster::Maintenance& maintenance, cluster::Repository& repository,
+                    const GcOptions& options, const JobHandle& job) {
   const Result<cluster::PruneReport> removed =
-      node.maintenance().Prune(repository, {.grace = options.grace,
-                                            .cancelled = job.cancelled,
-                                            .on_step = job.on_step,
-                                            .without_archive = options.without_archive,
-                                            .lfs_without_pointers = options.lfs_without_pointers});
+      maintenance.Prune(repository, {.grace = options.grace,
+                                     .cancelled = job.cancelled,
+                                     .on_step = job.on_step,
+                                     .without_archive = options.without_archive,
+                                     .lfs_without_pointers = options.lfs_without_pointers});
   if (!removed && removed.error().code() == Code::kOutcomeUnknown) {
     return removed.error();
   }
@@ -206,12 +206,12 @@ Result<Json> Repack(cluster::Node& node, cluster::Repository& repository, const 
   }
   QUORATE_TRY(repository.transactions().SyncObjects());
   std::vector<NodeId> missed;
-  Result<objects::RepackReport> joined = node.maintenance().Repack(repository,
-                                                                   {.everything = true,
-                                                                    .unshares = options.unshares,
-                                                                    .cancelled = job.cancelled,
-                                                                    .on_step = job.on_step},
-                                                                   missed);
+  Result<objects::RepackReport> joined = maintenance.Repack(repository,
+                                                            {.everything = true,
+                                                             .unshares = options.unshares,
+                                                             .cancelled = job.cancelled,
+                                                             .on_step = job.on_step},
+                                                            missed);
   if (!joined && removed && removed->lfs_files > 0) {  // Their space is free all the same.
     return std::move(joined).error().Wrap(fmt::format(
         "pruned the LFS files that nothing needs ({}), but joined no packs", removed->lfs_files));
@@ -344,7 +344,7 @@ Result<Job> JoinPacks(Request& request) {
     options.grace = std::chrono::seconds(std::min(*seconds, kSecondsMax));
   }
   return Job{.repository = request.repository, .work = [&request, options](const JobHandle& job) {
-               return Repack(request.node(), *request.repository, options, job);
+               return Repack(request.node().maintenance(), *request.repository, options, job);
              }};
 }
 

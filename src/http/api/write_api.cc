@@ -103,8 +103,8 @@ Awaitable<Status> JsonWrite::Run(Work work) {
     }
     const Result<Json> result = co_await WorkHere(work);
     if (!result && !request_.context.may_be_committed &&
-        service::HasLostReplica(request_.node(), request_.name, request_.repository->closing(),
-                                result.error())) {
+        service::HasLostReplica(request_.node().repositories(), request_.name,
+                                request_.repository->closing(), result.error())) {
       exchange_.body().Restore(std::move(request_.body));
       co_return result.error();
     }

@@ -110,7 +110,8 @@ Awaitable<Status> HandleReceivePack(const Frontend& frontend, Exchange& exchange
   service::PushOutcome outcome = co_await service::RunPush(
       frontend.services, context, std::move(target), *std::move(request), channel, answer);
   if (outcome.failure && !is_refused && !channel.started() && exchange.body().is_kept() &&
-      service::HasLostReplica(frontend.services.deps.node, name, closing, *outcome.failure)) {
+      service::HasLostReplica(frontend.services.deps.node.repositories(), name, closing,
+                              *outcome.failure)) {
     co_return *outcome.failure;
   }
   outcome.messages += DescribeNewUrl(frontend, exchange, context, name);

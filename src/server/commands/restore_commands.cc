@@ -161,7 +161,8 @@ std::string MovesFileOf(const std::string& data) {
 
 // A resumed restore finds its repositories by name. With other moves it would keep a copy in an open prefix, or continue
 // the wrong repository, so it fails with kAlreadyExists.
-Status PinMoves(const std::string& data, const RepeatedMoves& moves, cluster::Node& node) {
+Status PinMoves(const std::string& data, const RepeatedMoves& moves,
+                const cluster::RepositoryManager& repositories) {
   env::PosixFileSystem files;
   const std::string path = MovesFileOf(data);
   std::string lines;
@@ -172,7 +173,7 @@ Status PinMoves(const std::string& data, const RepeatedMoves& moves, cluster::No
   if (lines == pinned) {
     return Ok();
   }
-  if (!QUORATE_TRY(node.repositories().List()).empty()) {
+  if (!QUORATE_TRY(repositories.List()).empty()) {
     return Error(
         Code::kAlreadyExists,
         fmt::format(
@@ -189,7 +190,7 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
                            const archive::Contents& contents, archive::RestoreOptions options,
                            const RepeatedMoves& moves = {}) {
   const std::unique_ptr<LocalNode> local = QUORATE_TRY(LocalNode::Open(data));
-  QUORATE_TRY(PinMoves(data, moves, local->node()));
+  QUORATE_TRY(PinMoves(data, moves, local->node().repositories()));
   options.with_consumers = true;
   if (::isatty(STDERR_FILENO) == 1) {
     options.on_step = [](std::string_view step) { fmt::print(stderr, "\x1b[K{}", step); };
@@ -200,7 +201,8 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
     NoteRestored(archived.name, restored, totals);
   };
   QUORATE_TRY(archive::RestoreRepositories(files, contents, options, local->node(), count));
-  QUORATE_TRY(archive::RestoreAccess(contents.server, local->node(), NowInMicroseconds(), moves));
+  QUORATE_TRY(archive::RestoreAccess(contents.server, local->node().metadata(), NowInMicroseconds(),
+                                     moves));
   PrintServerDamage(contents.server);
   if (contents.rights_unix_micros != 0) {
     cli::Print(

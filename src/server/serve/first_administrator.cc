@@ -30,7 +30,7 @@ std::string NameGeneratedAdministrator(const Config& config) {
 }
 
 void FirstAdministrator::Start() {
-  if (node_.meta().status().leading) {
+  if (metadata_.meta.status().leading) {
     static_cast<void>(Poll());  // The task repeats it.
   }
   tasks_.Add("create_administrator", {.period = std::chrono::seconds(1), .first = {}},
@@ -39,7 +39,7 @@ void FirstAdministrator::Start() {
 }
 
 Status FirstAdministrator::Check() const {
-  return node_.access().has_users()
+  return metadata_.access.has_users()
              ? Ok()
              : Status(Error(Code::kUnavailable,
                             "the first administrator has not been created yet; the log has the "
@@ -47,7 +47,7 @@ Status FirstAdministrator::Check() const {
 }
 
 Status FirstAdministrator::Poll() {
-  if (node_.access().has_users()) {
+  if (metadata_.access.has_users()) {
     tasks_.Cancel();
     return Ok();
   }
@@ -61,7 +61,7 @@ Status FirstAdministrator::Poll() {
 Status FirstAdministrator::Create() {
   const std::string token = QUORATE_TRY(ReadAdminToken(config_, files_));
   const bool is_new = QUORATE_TRY(
-      node_.metadata().ChangeAccess("quorate").CreateFirstAdministrator(config_.admin_user, token));
+      metadata_.ChangeAccess("quorate").CreateFirstAdministrator(config_.admin_user, token));
   if (is_new) {
     logger_.Info("first administrator created", {{"user", config_.admin_user}});
   }

@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 #include "cluster/common/periodic_tasks.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
 #include "env/file_system.h"
 #include "server/config/config.h"
 
@@ -24,9 +24,9 @@ std::string NameGeneratedAdministrator(const Config& config);
 class FirstAdministrator {
  public:
   // All outlive it.
-  FirstAdministrator(const Config& config, cluster::Node& node, env::FileSystem& files,
-                     const cluster::PeriodicTasks::Deps& tasks)
-      : config_(config), node_(node), files_(files), logger_(tasks.logger), tasks_(tasks) {}
+  FirstAdministrator(const Config& config, const cluster::Metadata& metadata,
+                     env::FileSystem& files, const cluster::PeriodicTasks::Deps& tasks)
+      : config_(config), metadata_(metadata), files_(files), logger_(tasks.logger), tasks_(tasks) {}
 
   // A node that decides alone has the user when this returns. Blocks.
   void Start();
@@ -41,7 +41,7 @@ class FirstAdministrator {
   Status Create();
 
   const Config& config_;
-  cluster::Node& node_;
+  const cluster::Metadata& metadata_;
   env::FileSystem& files_;
   env::Logger& logger_;
   cluster::PeriodicTasks tasks_;

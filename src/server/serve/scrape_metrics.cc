@@ -53,7 +53,7 @@ void ScrapeMetrics::Update(const cluster::Node& node, archive::TrialIndex& trial
   Set("quorate_read_replica", "1 if this node is a read replica.",
       node.membership().is_read_replica() ? 1 : 0);
   UpdateProcess();
-  UpdatePeers(node);
+  UpdatePeers(node.membership());
   // Each open or irregular replica costs a read of the store. With very many, that takes 2 % of the time at most.
   constexpr std::chrono::milliseconds kCheap(100);
   constexpr int kPauseFactor = 50;
@@ -89,7 +89,7 @@ void ScrapeMetrics::UpdateProcess() {
   }
 }
 
-void ScrapeMetrics::UpdatePeers(const cluster::Node& node) {
+void ScrapeMetrics::UpdatePeers(const cluster::Membership& membership) {
   using Seconds = std::chrono::duration<double>;
   auto outdated = std::exchange(peer_gauges_, {});
   decltype(outdated) current;
@@ -99,8 +99,8 @@ void ScrapeMetrics::UpdatePeers(const cluster::Node& node) {
     outdated.erase(*current.emplace(name, labels).first);
   };
   cluster::NodeDescription self;
-  for (const cluster::NodeDescription& one : node.membership().DescribeNodes()) {
-    if (one.id == node.id()) {
+  for (const cluster::NodeDescription& one : membership.DescribeNodes()) {
+    if (one.id == membership.self()) {
       self = one;
     } else if (one.sync_time) {
       set("quorate_peer_sync_seconds", "The typical sync that another node reports.", one.id,

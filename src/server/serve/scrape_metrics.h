@@ -10,6 +10,7 @@
 
 #include "archive/format/trial_index.h"
 #include "base/mutex.h"
+#include "cluster/membership.h"
 #include "cluster/node.h"
 #include "env/clock.h"
 #include "env/metrics.h"
@@ -27,7 +28,7 @@ class ScrapeMetrics {
 
  private:
   void UpdateProcess() QUORATE_REQUIRES(mutex_);
-  void UpdatePeers(const cluster::Node& node) QUORATE_REQUIRES(mutex_);
+  void UpdatePeers(const cluster::Membership& membership) QUORATE_REQUIRES(mutex_);
   void UpdateGroups(const cluster::ClusterDescription& cluster);
   void UpdateConditions(const cluster::ClusterDescription& cluster, archive::TrialIndex& trials)
       QUORATE_REQUIRES(mutex_);

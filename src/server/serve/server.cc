@@ -268,7 +268,8 @@ void Server::StartFirstAdministrator() {
   }
   const cluster::PeriodicTasks::Deps tasks{executor_[Tasks::kCommands], timers_, deps_.clock,
                                            deps_.logger, metrics_};
-  FirstAdministrator& administrator = administrator_.emplace(config_, *node_, files_, tasks);
+  FirstAdministrator& administrator =
+      administrator_.emplace(config_, node_->metadata(), files_, tasks);
   administrator.Start();
   OnStop("administrator", [&administrator] { administrator.Stop(); });
 }
@@ -492,7 +493,8 @@ archive::Trial Server::NewTrial(std::string_view purpose) {
 
 // Before the parts that take pushes, so that it stops after them and archives their last one.
 Status Server::StartArchiver() {
-  trials_ = std::make_shared<archive::TrialIndex>(*node_);  // Other nodes may write an archive.
+  trials_ = std::make_shared<archive::TrialIndex>(
+      node_->metadata());             // Other nodes may write an archive.
   static env::PosixFileSystem files;  // A call that hangs may outlive the server.
   if (service_options_.archive.target.empty()) {
     return Ok();
@@ -520,7 +522,8 @@ Status Server::StartArchiver() {
       std::move(rehearsed),
       archive::Rehearser::Options{.interval = std::chrono::ceil<std::chrono::seconds>(interval),
                                   .has_expiry = service_options_.archive_keep.count() > 0},
-      archive::Rehearser::Deps{.node = *node_,
+      archive::Rehearser::Deps{.metadata = node_->metadata(),
+                               .repositories = node_->repositories(),
                                .trial = NewTrial("rehearsal"),
                                .tasks = {pool, timers_, deps_.clock, deps_.logger, metrics_},
                                .cancelled = archive_cancelled_.get_token(),

@@ -33,17 +33,17 @@ Result<std::optional<ArchivedCopies>> ArchivePurge(const Services& services,
                                                    cluster::Repository& repository,
                                                    const std::vector<git::ObjectId>& objects,
                                                    const std::stop_token& cancelled) {
-  cluster::Node& node = services.deps.node;
+  const cluster::Metadata& metadata = services.deps.node.metadata();
   if (services.options.archive.target.empty()) {
     return std::optional<ArchivedCopies>();
   }
-  const std::chrono::microseconds now = node.wall_clock().Now();
-  QUORATE_TRY(archive::RecordPurge(node.meta(), repository.partition(), objects, now, cancelled));
+  const std::chrono::microseconds now = metadata.wall_clock.Now();
+  QUORATE_TRY(archive::RecordPurge(metadata.meta, repository.partition(), objects, now, cancelled));
   ArchivedCopies copies{.keeps_versions = FindKeepsVersions(services, cancelled)};
   // The base follows with the next comparison at the latest. Expiry then waits for the retention time and its own next run.
   if (const std::chrono::seconds keep = services.options.archive_keep; keep.count() > 0) {
     // The retention time begins only when the cluster version has risen.
-    const bool waits = node.version().in_use() < cluster::kVersionOfRunningTime;
+    const bool waits = metadata.version.in_use() < cluster::kVersionOfRunningTime;
     const auto begin = waits ? now + cluster::NodeOptions().may_go_back_for : now;
     copies.expire_at =
         std::chrono::ceil<std::chrono::seconds>(begin) + keep + 2 * archive::SweepInterval(keep);
@@ -60,9 +60,9 @@ Result<Lsn> RenewInArchive(const Services& services, cluster::Repository& reposi
   // A disk that is not mounted must get no files.
   archive::ArchiveFiles files = QUORATE_TRY(
       archive::ArchiveFiles::Open(services.options.archive, services.deps.files, "renew"));
-  QUORATE_TRY(archive::ArchiveIdentity::CheckIsOwn(files, node));
-  const Lsn based =
-      QUORATE_TRY(archive::Renew(files, node, repository, node.wall_clock().Now(), cancelled));
+  QUORATE_TRY(archive::ArchiveIdentity::CheckIsOwn(files, node.metadata()));
+  const Lsn based = QUORATE_TRY(archive::Renew(files, node.metadata(), node.repositories(),
+                                               repository, node.wall_clock().Now(), cancelled));
   // If this fails, the rehearsal follows within a day.
   static_cast<void>(archive::RehearseAgain(node.meta(), repository.partition(), cancelled));
   return based;

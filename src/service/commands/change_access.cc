@@ -5,17 +5,17 @@ namespace quorate::service {
 Result<std::vector<NodeId>> ChangeAccess(
     const Services& services, const RequestContext& context, const AccessChange& change,
     const std::function<Status(access::AccessChanges&)>& make) {
-  cluster::Node& node = services.deps.node;
+  const cluster::Metadata& metadata = services.deps.node.metadata();
   const auto authorize = [&] {
-    return Authorize(node.access(), context, change.action, change.scope);
+    return Authorize(metadata.access, context, change.action, change.scope);
   };
   QUORATE_TRY(authorize());
-  access::AccessChanges changes = node.metadata().ChangeAccess(context.actor);
-  changes.OnBehalfOf(node.access(), context.caller, authorize);
+  access::AccessChanges changes = metadata.ChangeAccess(context.actor);
+  changes.OnBehalfOf(metadata.access, context.caller, authorize);
   const Status made = make(changes);
   LogAccessChange(services, context.actor, change.what, made);
   QUORATE_TRY(made);
-  return node.metadata().ShareAccess();
+  return metadata.ShareAccess();
 }
 
 void LogAccessChange(const Services& services, const std::string& by, const std::string& what,

@@ -103,8 +103,9 @@ Status Fork(const Services& services, const RequestContext& context,
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kRead, origin.name()));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
-  const NameReuse reuse =
-      choices.reuses_name ? QUORATE_TRY(AuthorizeNameReuse(node, context, name)) : NameReuse();
+  const NameReuse reuse = choices.reuses_name
+                              ? QUORATE_TRY(AuthorizeNameReuse(node.metadata(), context, name))
+                              : NameReuse();
   const auto stage = [&](const txn::Snapshot& snapshot, const RepositoryHandle& made,
                          txn::Transaction& transaction) -> Status {
     if (reuse
@@ -133,7 +134,7 @@ Status Fork(const Services& services, const RequestContext& context,
                                 .takes_settings = reuse.is_reserved,
                                 .cancelled = choices.cancelled});
   // A fork that fails may have taken the former name, too.
-  const Status announced = reuse.is_former ? AnnounceNameReuse(node) : Ok();
+  const Status announced = reuse.is_former ? AnnounceNameReuse(node.metadata()) : Ok();
   QUORATE_TRY(forked);
   QUORATE_TRY(announced);
   EndPreparationEarly(node, context.actor, name);

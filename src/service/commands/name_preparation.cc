@@ -6,20 +6,21 @@
 
 namespace quorate::service {
 
-Status EndPreparation(cluster::Node& node, const std::string& actor, const std::string& name) {
-  if (!node.access().IsPrepared(name)) {
+Status EndPreparation(const cluster::Metadata& metadata, const std::string& actor,
+                      const std::string& name) {
+  if (!metadata.access.IsPrepared(name)) {
     return Ok();
   }
-  QUORATE_TRY(node.metadata().ChangeAccess(actor).Run([&name](txn::Transaction& transaction) {
+  QUORATE_TRY(metadata.ChangeAccess(actor).Run([&name](txn::Transaction& transaction) {
     return access::StageEndOfPreparation(transaction, name);
   }));
-  node.metadata().ShareAccess();
+  metadata.ShareAccess();
   return Ok();
 }
 
 void EndPreparationEarly(cluster::Node& node, const std::string& actor, const std::string& name) {
   if (node.membership().CheckContact()) {
-    static_cast<void>(EndPreparation(node, actor, name));
+    static_cast<void>(EndPreparation(node.metadata(), actor, name));
   }
 }
 

@@ -6,12 +6,14 @@
 #include <string>
 
 #include "base/result.h"
+#include "cluster/metadata.h"
 #include "cluster/node.h"
 
 namespace quorate::service {
 
 // Precedes a deletion. It does no harm if the deletion then fails.
-Status EndPreparation(cluster::Node& node, const std::string& actor, const std::string& name);
+Status EndPreparation(const cluster::Metadata& metadata, const std::string& actor,
+                      const std::string& name);
 // For a repository that is known to stay. A node of release 0.4.0 would delete it without EndPreparation(). A failure is
 // left to the next push or the deletion.
 void EndPreparationEarly(cluster::Node& node, const std::string& actor, const std::string& name);

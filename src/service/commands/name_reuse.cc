@@ -6,20 +6,20 @@
 
 namespace quorate::service {
 
-Result<NameReuse> AuthorizeNameReuse(cluster::Node& node, const RequestContext& context,
-                                     const std::string& name) {
-  QUORATE_TRY(txn::AwaitSnapshot(node.meta()));  // Another node may have freed it a moment ago.
-  const NameReuse reuse{.is_former = node.access().PresentName(name) != name,
-                        .is_reserved = !node.access().FindReservation(name).empty()};
+Result<NameReuse> AuthorizeNameReuse(const cluster::Metadata& metadata,
+                                     const RequestContext& context, const std::string& name) {
+  QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));  // Another node may have freed it a moment ago.
+  const NameReuse reuse{.is_former = metadata.access.PresentName(name) != name,
+                        .is_reserved = !metadata.access.FindReservation(name).empty()};
   if (reuse.is_former || reuse.is_reserved) {
-    QUORATE_TRY(Authorize(node.access(), context, Action::kReuseName, name));
+    QUORATE_TRY(Authorize(metadata.access, context, Action::kReuseName, name));
   }
   return reuse;
 }
 
-Status AnnounceNameReuse(cluster::Node& node) {
-  const Result<txn::Snapshot> applied = txn::AwaitSnapshot(node.meta());
-  node.metadata().ShareAccess();
+Status AnnounceNameReuse(const cluster::Metadata& metadata) {
+  const Result<txn::Snapshot> applied = txn::AwaitSnapshot(metadata.meta);
+  metadata.ShareAccess();
   QUORATE_TRY(txn::AfterCommit(applied));
   return Ok();
 }

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/metadata.h"
 #include "service/request_context.h"
 
 namespace quorate::service {
@@ -16,10 +16,10 @@ struct NameReuse {
 };
 
 // kPermissionDenied: the name is former or reserved, and the caller may not take it.
-Result<NameReuse> AuthorizeNameReuse(cluster::Node& node, const RequestContext& context,
-                                     const std::string& name);
+Result<NameReuse> AuthorizeNameReuse(const cluster::Metadata& metadata,
+                                     const RequestContext& context, const std::string& name);
 
 // Follows the creation. A node that lacks the change would send pushes to the other repository.
-Status AnnounceNameReuse(cluster::Node& node);
+Status AnnounceNameReuse(const cluster::Metadata& metadata);
 
 }  // namespace quorate::service

@@ -24,11 +24,12 @@
 namespace quorate::service {
 namespace {
 
-bool MayReadOrigins(cluster::Node& node, const RequestContext& context, const std::string& fork) {
+bool MayReadOrigins(const cluster::Metadata& metadata, const RequestContext& context,
+                    const std::string& fork) {
   std::set<std::string> seen;
-  for (std::optional<std::string> origin = node.catalog().FindOrigin(fork);
-       origin && seen.insert(*origin).second; origin = node.catalog().FindOrigin(*origin)) {
-    if (!IsAuthorized(node.access(), context, Action::kRead, *origin)) {
+  for (std::optional<std::string> origin = metadata.catalog.FindOrigin(fork);
+       origin && seen.insert(*origin).second; origin = metadata.catalog.FindOrigin(*origin)) {
+    if (!IsAuthorized(metadata.access, context, Action::kRead, *origin)) {
       return false;
     }
   }
@@ -148,15 +149,15 @@ Result<Purged> Purge(const Services& services, cluster::Repository& repository,
     // Also without an archive, because one may be set up later.
     const archive::PurgeListChanges listed =
         QUORATE_TRY(CompareWithPurgeList(repository, purged.ids));
-    QUORATE_TRY(archive::RecordPurgeList(node, repository.partition(), listed));
+    QUORATE_TRY(archive::RecordPurgeList(node.metadata(), repository.partition(), listed));
   }
   return purged;
 }
 
 Status LiftPurge(const Services& services, const RequestContext& context,
                  cluster::Repository& repository, const std::vector<git::ObjectId>& ids) {
-  cluster::Node& node = services.deps.node;
-  QUORATE_TRY(Authorize(node.access(), context, Action::kMaintain, repository.name()));
+  const cluster::Metadata& metadata = services.deps.node.metadata();
+  QUORATE_TRY(Authorize(metadata.access, context, Action::kMaintain, repository.name()));
   archive::PurgeListChanges changes = QUORATE_TRY(CompareWithPurgeList(repository, ids));
   for (auto& [id, is_listed] : changes) {
     if (!std::exchange(is_listed, false)) {
@@ -166,7 +167,7 @@ Status LiftPurge(const Services& services, const RequestContext& context,
     }
   }
   // In this order, the command can be repeated after a failure of the second commit.
-  QUORATE_TRY(archive::RecordPurgeList(node, repository.partition(), changes));
+  QUORATE_TRY(archive::RecordPurgeList(metadata, repository.partition(), changes));
   const Result<txn::CommitOutcome> outcome =
       Transact(services, context, Action::kMaintain, repository, [&ids](txn::Transaction& change) {
         return txn::StagePurgeList(change, {}, {ids.begin(), ids.end()});
@@ -179,10 +180,11 @@ Status LiftPurge(const Services& services, const RequestContext& context,
   return txn::StatusOf(outcome);
 }
 
-Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition) {
+Result<std::vector<std::string>> ListRelatives(const cluster::Metadata& metadata,
+                                               PartitionId partition) {
   std::vector<std::string> names;
-  for (const PartitionId relative : QUORATE_TRY(archive::ListForksAndCopies(node, partition))) {
-    if (auto name = node.catalog().FindName(relative); name && node.catalog().Knows(*name)) {
+  for (const PartitionId relative : QUORATE_TRY(archive::ListForksAndCopies(metadata, partition))) {
+    if (auto name = metadata.catalog.FindName(relative); name && metadata.catalog.Knows(*name)) {
       names.push_back(*std::move(name));
     }
   }
@@ -197,8 +199,9 @@ Result<std::vector<git::ObjectId>> FindToPurge(const Services& services,
                                                const std::vector<git::ObjectId>& ids) {
   QUORATE_TRY(archive::CheckIsRestored(snapshot, repository.name()));
   objects::ObjectStore& store = repository.objects();
-  const bool hides_origin = (store.has_inherited_objects() || store.has_dropped()) &&
-                            !MayReadOrigins(services.deps.node, context, repository.name());
+  const bool hides_origin =
+      (store.has_inherited_objects() || store.has_dropped()) &&
+      !MayReadOrigins(services.deps.node.metadata(), context, repository.name());
   std::vector<git::ObjectId> found;
   for (const git::ObjectId& id : ids) {
     const bool may_be_packed = id.format() == repository.format() &&

@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "cluster/common/repository.h"
+#include "cluster/metadata.h"
 #include "git/object/object_id.h"
 #include "service/request_context.h"
 #include "service/services.h"
@@ -31,7 +32,8 @@ Status LiftPurge(const Services& services, const RequestContext& context,
                  cluster::Repository& repository, const std::vector<git::ObjectId>& ids);
 
 // The names of the other repositories that may have its objects: origins, forks, restored copies, theirs, and so on.
-Result<std::vector<std::string>> ListRelatives(cluster::Node& node, PartitionId partition);
+Result<std::vector<std::string>> ListRelatives(const cluster::Metadata& metadata,
+                                               PartitionId partition);
 
 // Returns those of `ids` for which the repository needs a purge: it has them, if only as unreadable bytes in a pack. The
 // packs of a fork also have objects of its origins. So a caller that may not read those gets all ids that it cannot rule out.

@@ -128,11 +128,11 @@ Status StartNewTargets(const access::AccessTable& table, cluster::Repository& re
 }
 
 // A creation is acknowledged shortly before its record says so.
-Status AwaitCreation(cluster::Node& node, const std::string& name) {
+Status AwaitCreation(const cluster::Metadata& metadata, const std::string& name) {
   env::Retry retry({.pause = std::chrono::milliseconds(20),
-                    .timeout = node.meta().pace().Extend(std::chrono::seconds(3))});
+                    .timeout = metadata.meta.pace().Extend(std::chrono::seconds(3))});
   do {
-    const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+    const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
     const std::optional<cluster::CatalogRecord> record =
         QUORATE_TRY(cluster::ReadRecord(meta, name));
     if (!record || record->state != cluster::CatalogRecord::State::kCreating) {
@@ -158,7 +158,7 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
   const access::AccessTable& table = node.access();
   const auto authorize = [&] { return AuthorizeRenaming(table, context, renaming); };
   QUORATE_TRY(git::CheckRepositoryName(renaming.to));
-  QUORATE_TRY(AwaitCreation(node, renaming.from));
+  QUORATE_TRY(AwaitCreation(node.metadata(), renaming.from));
   QUORATE_TRY(authorize());
   if (node.catalog().FindName(repository.partition()) == renaming.to) {
     return Error(Code::kInvalidArgument, fmt::format("{} has this name already", renaming.to));

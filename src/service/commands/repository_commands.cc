@@ -68,7 +68,7 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, options.name));
   const bool reuses_name = options.reuses_name;
   if (reuses_name) {
-    const NameReuse reuse = QUORATE_TRY(AuthorizeNameReuse(node, context, options.name));
+    const NameReuse reuse = QUORATE_TRY(AuthorizeNameReuse(node.metadata(), context, options.name));
     options.reuses_name = reuse.is_former;
     options.takes_settings = reuse.is_reserved;
   }
@@ -76,7 +76,7 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
       QUORATE_TRY(env::Await<Result<RepositoryHandle>>([&](cluster::FindDone done) {
         node.repositories().Create(std::move(options), std::move(done));
       }));
-  QUORATE_TRY(reuses_name ? AnnounceNameReuse(node) : Ok());
+  QUORATE_TRY(reuses_name ? AnnounceNameReuse(node.metadata()) : Ok());
   EndPreparationEarly(node, context.actor, made->name());
   return cluster::HoldReplica(std::move(made));  // An import or a restore goes on to fill it.
 }
@@ -113,7 +113,7 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
                           "). Try again later. An administrator can add \"without_archive\"",
                       Code::kUnavailable);
   }
-  if (const Status ended = EndPreparation(node, context.actor, name); !ended) {
+  if (const Status ended = EndPreparation(node.metadata(), context.actor, name); !ended) {
     return Error(Code::kUnavailable,
                  fmt::format("{} is not deleted: {}", name, ended.error().message()));
   }

@@ -196,8 +196,9 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
     hooks = archive::ArchivedHooks(contents).PositionsIn(archived);
   }
   QUORATE_TRY(until.is_own_archive ? AddNewestPurges(services.deps.node, archived) : Ok());
-  QUORATE_TRY(until.is_own_archive ? archive::AddNewestPurgeList(services.deps.node, archived)
-                                   : Ok());
+  QUORATE_TRY(until.is_own_archive
+                  ? archive::AddNewestPurgeList(services.deps.node.metadata(), archived)
+                  : Ok());
   archived.family =
       until.is_own_archive ? archived.family : FindLivePartition(services.deps.node, archived);
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
@@ -232,7 +233,8 @@ archive::Restored Restoration::Run(const std::function<void(std::string_view)>& 
   cluster::Node& node = services_.deps.node;
   // First, so that a purge of the source names the copy while that is being filled.
   if (archived_.family != PartitionId{}) {
-    if (Status related = archive::RecordCopy(node, repository_->partition(), archived_.family);
+    if (Status related =
+            archive::RecordCopy(node.metadata(), repository_->partition(), archived_.family);
         !related) {
       return {.end = std::move(related)};
     }

@@ -21,11 +21,11 @@ std::int64_t SessionClock(const Services& services) {
 
 Result<NewSession> StoreSession(const Services& services, const access::Session& session,
                                 const std::string& actor, std::string_view method) {
-  cluster::Node& node = services.deps.node;
-  std::string secret = QUORATE_TRY(node.metadata().ChangeAccess(actor).StartSession(
-      session, node.access().SessionsDisplacedBy(session)));
+  const cluster::Metadata& metadata = services.deps.node.metadata();
+  std::string secret = QUORATE_TRY(metadata.ChangeAccess(actor).StartSession(
+      session, metadata.access.SessionsDisplacedBy(session)));
   services.deps.logger.Info("signed in", {{"by", actor}, {"with", method}});
-  node.metadata().ShareAccess();
+  metadata.ShareAccess();
   return NewSession{.secret = std::move(secret),
                     .user = session.user,
                     .lifetime = std::chrono::seconds(session.expires_unix - SessionClock(services)),
@@ -44,13 +44,13 @@ Result<std::int64_t> EndOfToken(const access::Caller& caller, std::string_view t
 }
 
 Result<access::StagedPerson> CommitPerson(const Services& services, access::Person person) {
-  cluster::Node& node = services.deps.node;
-  person.may_be_suspended = node.version().in_use() >= cluster::kVersionOfSuspensions;
+  const cluster::Metadata& metadata = services.deps.node.metadata();
+  person.may_be_suspended = metadata.version.in_use() >= cluster::kVersionOfSuspensions;
   access::StagedPerson staged;
   const Status made =
-      node.metadata().ChangeAccess("quorate").Run([&](txn::Transaction& transaction) -> Status {
-        staged =
-            QUORATE_TRY(access::StagePerson(transaction, person, node.wall_clock().Now().count()));
+      metadata.ChangeAccess("quorate").Run([&](txn::Transaction& transaction) -> Status {
+        staged = QUORATE_TRY(
+            access::StagePerson(transaction, person, metadata.wall_clock.Now().count()));
         return Ok();
       });
   for (const std::string& change : staged.changes) {
@@ -98,22 +98,22 @@ Result<NewSession> SignInPerson(const Services& services, const access::Person& 
 }
 
 Result<std::vector<NodeId>> SignOut(const Services& services, std::string_view secret) {
-  cluster::Node& node = services.deps.node;
+  const cluster::Metadata& metadata = services.deps.node.metadata();
   if (!secret.empty()) {
-    QUORATE_TRY(txn::AwaitSnapshot(node.meta()));  // This node may not know the session yet.
+    QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));  // This node may not know the session yet.
   }
-  const Result<access::Caller> caller = node.access().AuthenticateSession(secret);
+  const Result<access::Caller> caller = metadata.access.AuthenticateSession(secret);
   if (!caller) {
     return std::vector<NodeId>();
   }
   const std::string actor = caller->ToString();
-  const Status ended = node.metadata().ChangeAccess(actor).EndSession(caller->session);
+  const Status ended = metadata.ChangeAccess(actor).EndSession(caller->session);
   if (ended || ended.error().code() == Code::kOutcomeUnknown) {
     services.deps.logger.Info("signed out",
                               {{"by", actor}, {"outcome", ended ? "committed" : "unknown"}});
   }
   QUORATE_TRY(ended);
-  return node.metadata().ShareAccess();
+  return metadata.ShareAccess();
 }
 
 }  // namespace quorate::service

@@ -76,12 +76,12 @@ Result<Queue> FindQueue(const Services& services, const RequestContext& context,
 // Validates the webhook. Returns the action that storing it is.
 Result<Action> AdmitWebhook(const Services& services, const RequestContext& context,
                             const access::Webhook& webhook) {
-  cluster::Node& node = services.deps.node;
   QUORATE_TRY(AboutField("url", hooks::CheckWebhookUrl(webhook.url)));
   QUORATE_TRY(hooks::CheckAuthorization(webhook));
   const bool is_allowed = hooks::IsAllowed(webhook.url, services.options.webhook_hosts);
   const Action action = is_allowed ? Action::kManageWebhooks : Action::kCallAnyHost;
-  if (Status may = is_allowed ? Ok() : Authorize(node.access(), context, action); !may) {
+  if (Status may = is_allowed ? Ok() : Authorize(services.deps.node.access(), context, action);
+      !may) {
     return FieldError("url", "the host is not in [webhooks] allow: " + may.error().message(),
                       may.error().code());
   }
@@ -114,7 +114,6 @@ Status CheckNodesFollowCatalog(const Services& services) {
 
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
                   access::Webhook webhook) {
-  cluster::Node& node = services.deps.node;
   webhook.scope = QUORATE_TRY(AboutField("scope", access::ParseScope(webhook.scope)));
   QUORATE_TRY(AboutField("name", access::ParseName(name)));
   const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
@@ -124,7 +123,7 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
                             .what = fmt::format("add webhook {} for {}", name, webhook.scope)};
   QUORATE_TRY(
       ChangeAccess(services, context, change, [&](access::AccessChanges& changes) -> Status {
-        QUORATE_TRY(node.access().CheckWebhookLimit());
+        QUORATE_TRY(services.deps.node.access().CheckWebhookLimit());
         QUORATE_TRY(CheckNodesFollowCatalog(services));
         return AboutField("name", changes.AddWebhook(name, webhook), Code::kAlreadyExists);
       }));
@@ -133,7 +132,6 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
 
 Result<access::Webhook> ChangeWebhook(const Services& services, const RequestContext& context,
                                       const std::string& name, const WebhookChange& change) {
-  cluster::Node& node = services.deps.node;
   const hooks::Target target = QUORATE_TRY(FindManaged(services, context, name));
   if (target.script) {
     return Error(Code::kInvalidArgument, name + " is a script, which `quorate hook set` changes");
@@ -150,7 +148,7 @@ Result<access::Webhook> ChangeWebhook(const Services& services, const RequestCon
   if (!change.authorization) {
     QUORATE_TRY(AboutField("url", hooks::CheckWebhookUrl(webhook.url)));
     const bool is_administrator =
-        Authorize(node.access(), context, Action::kCallAnyHost).has_value();
+        Authorize(services.deps.node.access(), context, Action::kCallAnyHost).has_value();
     QUORATE_TRY(hooks::CheckAuthorizationMayMove(former, webhook.url, is_administrator));
   }
   const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));

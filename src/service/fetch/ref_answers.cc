@@ -63,11 +63,11 @@ Awaitable<Result<txn::Snapshot>> TakeListedState(cluster::Repository& repository
 }
 
 // Git shows the reason of a refusal only for its first request. So that one asks if the next would probably fail.
-bool ExpectsConfirmedReads(cluster::Node& node, cluster::Repository& repository) {
+bool ExpectsConfirmedReads(const cluster::Membership& membership, cluster::Repository& repository) {
   const NodeId leader = cluster::NodeOf(repository.transactions().members().leader);
   return leader != NodeId{} &&
-         (leader == node.id() || node.membership().NextHop(leader) != NodeId{}) &&
-         node.membership().CheckContact();
+         (leader == membership.self() || membership.NextHop(leader) != NodeId{}) &&
+         membership.CheckContact();
 }
 
 // Returns the cached answer for `key` if it is current, without a hop to the pool. Otherwise calls `render` there.
@@ -244,7 +244,7 @@ Awaitable<Result<ListingReader>> ReadAdvertisement(const Services& services,
   const std::string key = AdvertisementKey(repository, service, version);
   // Capabilities name no reference, and the command that follows them has its own barrier. A refusal needs one here.
   if (version == git::ProtocolVersion::kV2 && !repository.transactions().CurrentLsn() &&
-      ExpectsConfirmedReads(services.deps.node, repository)) {
+      ExpectsConfirmedReads(services.deps.node.membership(), repository)) {
     Result<ListingReader> known =
         co_await ReadListing(services, repository, key, may_compress, ListedState::kKnown, render);
     if (known) {

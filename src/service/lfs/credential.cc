@@ -15,7 +15,6 @@
 #include "base/bytes.h"
 #include "base/digest.h"
 #include "base/hmac.h"
-#include "cluster/node.h"
 #include "net/hop.h"
 #include "service/authenticate.h"
 #include "service/read_repository.h"

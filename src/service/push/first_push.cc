@@ -75,8 +75,8 @@ Awaitable<Result<RepositoryHandle>> FoundForPush(const Services& services,
 
 Error AdviseOnMissing(const Services& services, const RequestContext& context,
                       const std::string& name, Error error) {
-  cluster::Node& node = services.deps.node;
-  const access::AccessTable& table = node.access();
+  const cluster::Metadata& metadata = services.deps.node.metadata();
+  const access::AccessTable& table = metadata.access;
   if (context.caller.user.empty() || table.IsInStorage(name)) {
     return error;
   }
@@ -87,7 +87,7 @@ Error AdviseOnMissing(const Services& services, const RequestContext& context,
                                                : AdviseWhereToCreate(table, context.caller)));
   }
   // A reader of the name may know that it is free. A grant on that name alone would not help.
-  const bool is_free = !node.catalog().Knows(name);
+  const bool is_free = !metadata.catalog.Knows(name);
   return error.code() == Code::kPermissionDenied && is_free && !may_create ? may_create.error()
                                                                            : error;
 }

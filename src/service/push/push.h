@@ -16,9 +16,10 @@
 #include <utility>
 #include <vector>
 
+#include "access/access_table.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/common/repository.h"
 #include "git/protocol/push_report.h"
 #include "git/protocol/push_request.h"
 #include "hooks/scripts.h"

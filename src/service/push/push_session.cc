@@ -45,9 +45,9 @@ Awaitable<void> PushSession::Run(PushTarget target, git::PushRequest request) {
     looked = co_await LookForEarlierAttempt();
   }
   // A full disk refuses new pushes. A repeated push needs no space and still gets its answer.
-  const cluster::Node& node = services_.deps.node;
-  const Status writable = only_deletes ? node.repositories().CheckMayDelete(*only_deletes)
-                                       : node.repositories().CheckWritable(*repository_);
+  const cluster::RepositoryManager& repositories = services_.deps.node.repositories();
+  const Status writable = only_deletes ? repositories.CheckMayDelete(*only_deletes)
+                                       : repositories.CheckWritable(*repository_);
   if (!writable && !push_->repeated()) {
     push_->RefuseAll(writable.error());
   }

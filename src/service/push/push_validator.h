@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/common/repository.h"
 #include "git/config/repository_settings.h"
 #include "git/protocol/push_request.h"
 #include "objects/object_store.h"

@@ -22,11 +22,11 @@ namespace {
 constexpr std::string_view kCloned = "cloned.git";
 
 Status CheckMayClone(Worker& worker, const RequestContext& context, const std::string& name) {
-  cluster::Node& node = worker.services().deps.node;
-  QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
-  QUORATE_TRY(worker.CurrentSnapshot(node.meta()));
-  return node.catalog().Knows(name) ? Error(Code::kAlreadyExists, "repository exists already")
-                                    : Ok();
+  const cluster::Metadata& metadata = worker.services().deps.node.metadata();
+  QUORATE_TRY(Authorize(metadata.access, context, Action::kCreate, name));
+  QUORATE_TRY(worker.CurrentSnapshot(metadata.meta));
+  return metadata.catalog.Knows(name) ? Error(Code::kAlreadyExists, "repository exists already")
+                                      : Ok();
 }
 
 Result<cluster::CreateRepositoryOptions> DescribeClone(ScratchRepository& scratch,

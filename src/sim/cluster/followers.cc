@@ -27,7 +27,8 @@ SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
     rehearser_.emplace(
         targets.archive.OpenFor(life), archive::Rehearser::Options{.has_expiry = true},
         archive::Rehearser::Deps{
-            .node = life.node(),
+            .metadata = life.node().metadata(),
+            .repositories = life.node().repositories(),
             .trial = NewTrial(targets, "rehearsal"),
             .tasks = {archive_pool_, world.timers, world.clock, life.logger(), world.metrics},
             .cancelled = cancelled_.get_token()});

@@ -294,7 +294,7 @@ Status YearChecks::AddUnrehearsed(UnixTime due, Overdue& overdue) const {
     }
   }
   const std::string refusal =
-      QUORATE_TRY(archive::TrialIndex(life->node()).Summarize(TrueNow())).not_expired;
+      QUORATE_TRY(archive::TrialIndex(life->node().metadata()).Summarize(TrueNow())).not_expired;
   return refusal.empty() ? Ok() : Error(Code::kCorruption, "old files do not expire: " + refusal);
 }
 

@@ -369,6 +369,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     scrubbing/pack_scanner.cc
     scrubbing/replica_checks.cc
     scrubbing/scrubber.cc
+    scrubbing/scrubber_checks.cc
     scrubbing/suspects_file.cc
     sleep/catch_up.cc
     sleep/group_waker.cc

@@ -1,5 +1,5 @@
 // RepositoryManager finds, creates, forks, deletes and lists the repositories of the cluster through this node. The first
-// request for a repository opens its partition. README.md has the steps of a creation and a deletion.
+// request for a repository opens its partition. docs/internals/cluster.md has the steps of a creation and a deletion.
 //
 // Safe from any thread. Callbacks run on the core pool, on no particular strand, and must not block.
 #pragma once

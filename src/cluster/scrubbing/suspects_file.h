@@ -29,6 +29,8 @@ struct DamageVerdict {
   bool unchecked = false;  // Only a damaged pack is known, so replacing that ends the verdict.
 
   bool needs_copy() const { return damage >= KnownDamage::kReferences; }
+  // Returns whether other nodes should serve the clients of the replica.
+  bool diverts() const { return needs_copy() && !serves; }
 
   friend bool operator==(const DamageVerdict&, const DamageVerdict&) = default;
 };

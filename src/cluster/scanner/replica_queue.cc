@@ -153,8 +153,14 @@ Status ReplicaQueue::Process(PartitionId partition, const std::stop_token& stop)
 }
 
 Result<std::shared_ptr<Repository>> ReplicaQueue::Open(PartitionId partition) {
-  return env::Await<Result<std::shared_ptr<Repository>>>(
+  auto opened = env::Await<Result<std::shared_ptr<Repository>>>(
       [&](auto done) { Wake(partition, std::move(done)); });
+  // A replica may queue itself while it opens. The job's work is still to come, so that needs no second turn.
+  const MutexLock lock(mutex_);
+  if (const auto entry = entries_.find(partition); entry != entries_.end()) {
+    entry->second.serial = 0;
+  }
+  return opened;
 }
 
 void ReplicaQueue::Wake(PartitionId partition, FindDone done) {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <memory>
 #include <set>
 #include <stdexcept>
 #include <utility>
@@ -154,7 +155,12 @@ class ReplicaQueueTest : public ReplicaScannerTest {
                            .metrics = metrics_,
                            .scanner = scanner_,
                            .is_deleted = [this](PartitionId id) { return !catalog_.contains(id); },
-                           .open = [this](PartitionId id, FindDone) { open_.insert(id); }},
+                           .open =
+                               [this](PartitionId id, FindDone done) {
+                                 open_.insert(id);
+                                 on_open_(id);
+                                 std::move(done)(std::shared_ptr<Repository>());
+                               }},
         job_);
     queue_->RequestPass();
   }
@@ -171,6 +177,7 @@ class ReplicaQueueTest : public ReplicaScannerTest {
   env::FakeMetrics metrics_;
   std::map<std::uint64_t, std::chrono::microseconds> due_;
   std::set<PartitionId> open_;
+  std::function<void(PartitionId)> on_open_ = [](PartitionId) {};
   Ids processed_;
   std::function<Status(PartitionId, const env::Cancelled&)> work_ =
       [this](PartitionId id, const env::Cancelled&) { return due_.erase(id.value), Ok(); };
@@ -249,6 +256,18 @@ TEST_F(ReplicaQueueTest, AChangeDuringTheWorkIsNotLost) {
   EXPECT_EQ(RunAfter(0s), Ids{1});
   EXPECT_EQ(RunAfter(1s), Ids{1});
   EXPECT_EQ(RunAfter(1h), Ids());
+}
+
+TEST_F(ReplicaQueueTest, AReplicaThatQueuesItselfWhileItOpensHasOneTurn) {
+  on_open_ = [this](PartitionId id) { queue_->Add(id); };
+  work_ = [this](PartitionId id, const env::Cancelled&) {
+    EXPECT_TRUE(queue_->Open(id));
+    return Ok();
+  };
+  Start(1);
+
+  EXPECT_EQ(RunAfter(0s), Ids{1});
+  EXPECT_EQ(RunAfter(1s), Ids());
 }
 
 TEST_F(ReplicaQueueTest, OpenReplicasTakeSlotsAndStayQueuedWhileTheyAreDue) {

@@ -90,6 +90,27 @@ TEST_F(ClusterQuotaTest, ATotalIncludesClosedRepositoriesWithoutOpeningThem) {
   EXPECT_EQ(node.node->repositories().FindOpen("team/old"), nullptr);
 }
 
+TEST_F(ClusterQuotaTest, TheSumsOfClosedRepositoriesFollowTheScopes) {
+  World& first = Start(0);
+  for (const std::string name : {"team/a", "team/b", "other"}) {
+    ASSERT_TRUE(first.Create(name));
+    ASSERT_TRUE(Push(first, name, "x"));
+  }
+  Stop(0);
+  Node& node = *Start(0).node;
+
+  SetQuota("team/a", {.total_bytes = 1 << 20});
+  const std::uint64_t bytes = node.quotas().Survey()["team/a"].bytes;
+  EXPECT_GT(bytes, 0U);
+  SetQuota("team/", {.total_bytes = 1 << 20});
+  EXPECT_EQ(node.quotas().Survey()["team/"].bytes, 2 * bytes);
+  ASSERT_TRUE(node.metadata().ChangeAccess("test").RemoveQuota("team/"));
+  ASSERT_TRUE(txn::AwaitSnapshot(node.meta()));
+  EXPECT_FALSE(node.quotas().Survey().contains("team/"));
+  SetQuota("*", {.total_bytes = 1 << 20});
+  EXPECT_EQ(node.quotas().Survey()["*"].bytes, 3 * bytes);
+}
+
 TEST_F(ClusterQuotaTest, ARenameMovesTheQuotaOfTheNameAndKeepsTheLowerLimits) {
   World& node = Start(0);
   const PartitionId partition = node.Create("a").value()->partition();

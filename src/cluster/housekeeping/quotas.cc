@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 
 #include "base/byte_size.h"
 #include "cluster/meta/interim_name.h"
@@ -118,10 +119,28 @@ void Quotas::FollowScopes() {
   for (const auto& [scope, quota] : deps_.access.Quotas()) {
     scopes.insert(scope);
   }
-  if (const MutexLock lock(mutex_); scopes != scopes_) {
+  std::set<std::string> changed;
+  {
+    const MutexLock lock(mutex_);
+    std::ranges::set_symmetric_difference(scopes, scopes_, std::inserter(changed, changed.end()));
     scopes_ = std::move(scopes);
-    deps_.queues.scanner.RequestPass(subscription_);
-    uncounted_.RequestPass();
+  }
+  if (changed.empty()) {
+    return;
+  }
+  // A pass of the scanner would read all replicas of the node for the quota of one repository.
+  for (const auto& [name, record] : deps_.catalog.List()) {
+    if (FindCoveringScopes(changed, name).empty()) {
+      continue;
+    }
+    const MutexLock lock(mutex_);
+    Recount(record.partition, Count());
+    const std::optional<std::string> present = deps_.catalog.FindName(record.partition);
+    if (present && !FindCoveringScopes(scopes_, *present).empty()) {
+      uncounted_.Add(record.partition);
+    } else {
+      here_.erase(record.partition);
+    }
   }
 }
 

@@ -107,7 +107,7 @@ class Quotas {
   std::vector<txn::ByteLimit> ToLimits(const access::AccessTable::QuotasByScope& quotas,
                                        PartitionId partition) const;
   UsageByScope Survey(bool fresh);
-  // Begins a pass if the scopes that have a quota have changed.
+  // Queues the repositories of each scope that has gained or lost its quota.
   void FollowScopes() QUORATE_REQUIRES(reporting_);
   void NoteReplica(const ScannedReplica& replica);
   // Returns false if the catalog does not have the repository.

@@ -8,6 +8,7 @@
 
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/testing/cluster_fixture.h"
+#include "env/wait.h"
 #include "txn/blocking.h"
 #include "txn/usage.h"
 
@@ -109,6 +110,18 @@ TEST_F(ClusterQuotaTest, TheSumsOfClosedRepositoriesFollowTheScopes) {
   EXPECT_FALSE(node.quotas().Survey().contains("team/"));
   SetQuota("*", {.total_bytes = 1 << 20});
   EXPECT_EQ(node.quotas().Survey()["*"].bytes, 3 * bytes);
+}
+
+TEST_F(ClusterQuotaTest, ATotalIncludesAFencedReplicaWithoutACounter) {
+  World& node = Start(0);
+  const std::shared_ptr<Repository> repository = node.Create("team/a").value();
+  ASSERT_TRUE(Push(node, "team/a", "x"));
+  env::AwaitDone(
+      [&](env::Task done) { repository->transactions().GiveUp("damaged", std::move(done)); });
+
+  SetQuota("team/", {.total_bytes = 1 << 20});
+
+  EXPECT_EQ(node.node->quotas().Survey()["team/"].unknown, 0U);
 }
 
 TEST_F(ClusterQuotaTest, ARenameMovesTheQuotaOfTheNameAndKeepsTheLowerLimits) {

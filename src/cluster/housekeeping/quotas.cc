@@ -322,9 +322,11 @@ Result<std::uint64_t> Quotas::Measure(const StoredRepository& stored) const {
     return *counted;
   }
   if (const std::shared_ptr<Partition> open = deps_.registry.Find(stored.partition)) {
-    return open->transactions().UsedBytes();
+    if (const Result<std::uint64_t> used = open->transactions().UsedBytes()) {
+      return *used;
+    }
   }
-  // The packs of a closed replica may still have dropped objects.
+  // The replica is closed, closing or fenced. Its packs may still have dropped objects.
   const std::string packs =
       deps_.data.partition(deps_.records.StoredAs(stored.partition)) + "/objects/pack/";
   std::uint64_t bytes = QUORATE_TRY(txn::SumLfsBytes(stored.snapshot));

@@ -34,6 +34,7 @@ quorate_module(objects
     internal/inventory_keeper.h
     internal/lfs_part.h
     internal/pack_names.h
+    internal/pack_table.h
     internal/prune/connectivity_check.h
     internal/prune/drop_planner.h
     internal/prune/drop_watch.h
@@ -130,6 +131,7 @@ quorate_module(objects
     internal/git_step.cc
     internal/inventory_keeper.cc
     internal/pack_names.cc
+    internal/pack_table.cc
     internal/prune/connectivity_check.cc
     internal/prune/drop_planner.cc
     internal/prune/drop_watch.cc

@@ -23,6 +23,7 @@
 #include "objects/internal/receive/quarantined.h"
 #include "objects/internal/receive/receiver.h"
 #include "objects/internal/receive/side_packs.h"
+#include "objects/internal/repack/repacker.h"
 #include "objects/internal/repack/share_packs.h"
 #include "objects/internal/store_context.h"
 
@@ -31,6 +32,8 @@ namespace quorate::objects {
 class ObjectStore::Impl : public internal::StoreContext {
  public:
   using StoreContext::StoreContext;
+
+  internal::Repacker repack{*this};
 };
 
 ObjectStore::ObjectStore(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {
@@ -227,7 +230,7 @@ void ObjectStore::KeepFor(const NamedPack& pack) {
     impl_->lfs.KeepFor(pack);
   } else {
     impl_->staged_packs.Keep(pack);
-    impl_->repack.NoteInstalled(internal::InstalledName(pack.digest), pack.entry);
+    impl_->pack_table.NoteInstalled(internal::InstalledName(pack.digest), pack.entry);
   }
 }
 
@@ -301,7 +304,7 @@ ReplacedPacks ObjectStore::replaced_packs() const {
 }
 
 Status ObjectStore::RemoveReplacedPacks() {
-  return impl_->repack.RemoveRetired();
+  return impl_->pack_table.RemoveRetired();
 }
 
 Result<RepackNeed> ObjectStore::NeedsRepack() {
@@ -348,7 +351,7 @@ bool ObjectStore::is_verified() const {
 }
 
 Status ObjectStore::AdoptPacks() {
-  QUORATE_TRY(impl_->repack.AdoptPacks());
+  QUORATE_TRY(impl_->pack_table.AdoptPacks());
   return impl_->inventory.Save(/*sync=*/false);
 }
 
@@ -382,7 +385,7 @@ Status ObjectStore::DiscardIndexes(const Error& why) {
 Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
   QUORATE_TRY(impl_->unsynced.Remove());
   QUORATE_TRY(impl_->repack.RemoveLeftovers());
-  QUORATE_TRY(impl_->owner.inventory ? Ok() : impl_->repack.AdoptPacks());
+  QUORATE_TRY(impl_->owner.inventory ? Ok() : impl_->pack_table.AdoptPacks());
   std::map<std::string, Lsn> keep;
   for (const NamedPack& pack : named) {
     if (pack.kind == PackKind::kLfsFile) {
@@ -392,7 +395,7 @@ Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
     Lsn& newest = keep[pack.digest.ToHex()];
     newest = std::max(newest, pack.entry);
     // The redo may have installed it for an earlier entry that names it, too.
-    impl_->repack.KeepFor(internal::InstalledName(pack.digest), pack.entry);
+    impl_->pack_table.KeepFor(internal::InstalledName(pack.digest), pack.entry);
   }
   Result<std::vector<std::string>> names = impl_->files.List(impl_->staged());
   if (!names && names.error().code() == Code::kNotFound) {

@@ -105,8 +105,7 @@ StoreContext::StoreContext(std::string root_directory, git::ObjectFormat object_
       origin(objects() + "/" + std::string(kOriginFile), file_system, inventory),
       reader(&recent, &loose, packed, &dropped, &damage),
       flush(*this),
-      unsynced(packs(), file_system),
-      repack(*this) {
+      unsynced(packs(), file_system) {
 }
 
 Status StoreContext::Prepare() {

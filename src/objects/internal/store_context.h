@@ -20,6 +20,7 @@
 #include "objects/damage_watch.h"
 #include "objects/internal/git_child.h"
 #include "objects/internal/inventory_keeper.h"
+#include "objects/internal/pack_table.h"
 #include "objects/internal/prune/drop_watch.h"
 #include "objects/internal/prune/dropped_objects.h"
 #include "objects/internal/prune/origin.h"
@@ -32,7 +33,6 @@
 #include "objects/internal/read/recent_objects.h"
 #include "objects/internal/receive/flush.h"
 #include "objects/internal/receive/unsynced_packs.h"
-#include "objects/internal/repack/repacker.h"
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
 
@@ -120,7 +120,9 @@ struct StoreContext {
   ObjectReader reader;
   Flush flush;
   UnsyncedPacks unsynced;
-  Repacker repack;
+  PackTable pack_table{*this};
+  // The large fetches since the multi-pack index was renewed. Each walks the objects that the index lacks.
+  std::atomic<std::uint64_t> clones{0};
   StagedPacks staged_packs;
   std::atomic<int> unsynced_names{0};  // See PlaceStaged().
   LfsStore lfs{root, files, random, options.inline_bytes_max};

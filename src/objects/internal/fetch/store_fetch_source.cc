@@ -39,7 +39,7 @@ class StoreFetchSource final : public QuerySource {
 
   // Without an index Git answers a clone, and must not read the damaged one either.
   std::shared_ptr<const BitmapIndex> FindIndex() override {
-    context_.repack.NoteClone();
+    ++context_.clones;
     Result<std::shared_ptr<const BitmapIndex>> index = context_.bitmaps.Current();
     if (!index && index.error().code() == Code::kCorruption) {
       static_cast<void>(context_.indexes.Verify());  // Scrubbing tries again.

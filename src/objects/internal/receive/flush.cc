@@ -84,7 +84,7 @@ Result<Lsn> Flush::Run() {
   QUORATE_FAULT("git.flush_between_files");
   QUORATE_TRY(context_.PlaceFile(name + ".idx", files.index));
   context_.packed.OnChanged(name);
-  QUORATE_TRY(context_.repack.AddToInventory(name, newest));
+  QUORATE_TRY(context_.pack_table.AddToInventory(name, newest));
   QUORATE_FAULT("git.after_flush");
   newest_ = newest;
   context_.recent.Forget(packs);

@@ -64,7 +64,7 @@ Status MoveIntoPlace(StoreContext& context, Lsn lsn, const PackRecord& record,
                      const std::string& pack, const std::string& index) {
   const std::string installed_index = context.InstalledPath(record.digest, ".idx");
   const bool replaces = context.files.Exists(installed_index);
-  context.repack.NoteInstalled(InstalledName(record.digest), lsn);
+  context.pack_table.NoteInstalled(InstalledName(record.digest), lsn);
   if (replaces) {
     // Those that are there may be durable, and an earlier entry may need their objects as delta
     // bases at the next start. So what replaces them must be durable first.
@@ -145,7 +145,7 @@ Status InstallStaged(StoreContext& context, Lsn lsn, const PackRecord& record,
   const auto* indexed = dynamic_cast<const IndexedPack*>(local);
   QUORATE_CHECK(indexed == nullptr || indexed->persisted());
   QUORATE_TRY(context.Prepare());  // A power cut may have taken the directory.
-  context.repack.NoteInstalled(InstalledName(record.digest), lsn);
+  context.pack_table.NoteInstalled(InstalledName(record.digest), lsn);
   for (const std::string_view suffix : {".pack", ".idx"}) {
     const std::string staged = context.StagedPath(record.digest, suffix);
     const std::string installed = context.InstalledPath(record.digest, suffix);

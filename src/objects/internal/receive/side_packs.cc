@@ -43,7 +43,7 @@ bool IsHex(std::string_view text) {
 
 // An earlier entry may have installed the same pack. It then stays for this one, too.
 bool HasSidePack(StoreContext& context, const NamedPack& pack) {
-  const bool may_be_installed = context.repack.KeepFor(InstalledName(pack.digest), pack.entry);
+  const bool may_be_installed = context.pack_table.KeepFor(InstalledName(pack.digest), pack.entry);
   const auto has = [&](PackPart part) {
     return context.files.Exists(context.StagedPath(pack.digest, SuffixOf(part))) ||
            (may_be_installed &&
@@ -141,7 +141,7 @@ Result<std::vector<StoredFile>> ListObjectFiles(const StoreContext& context) {
     return Ok();
   };
   // Asked before the folder is read, which then has the packs that replace them.
-  const std::set<std::string> retired = context.repack.ListRetired();
+  const std::set<std::string> retired = context.pack_table.ListRetired();
   QUORATE_TRY(add("pack", [&retired](const std::string& name) {
     return name.starts_with("pack-") && (name.ends_with(".pack") || name.ends_with(".idx")) &&
            !retired.contains(name.substr(0, name.rfind('.')));

@@ -61,7 +61,7 @@ Result<RepackNeed> Repacker::Need() {
 bool Repacker::RenewsIndex(const std::vector<PackFile>& packs, bool is_thrifty) const {
   const MultiPackIndex index = ReadMultiPackIndex(context_.files, context_.packs());
   const std::uint64_t objects_min = context_.options.indexed_objects_min;
-  return is_thrifty ? DoesIndexPay(packs, index, objects_min, clones_)
+  return is_thrifty ? DoesIndexPay(packs, index, objects_min, context_.clones)
                     : IsIndexDue(packs, index, objects_min);
 }
 
@@ -99,45 +99,6 @@ Result<bool> Repacker::HasLooseObjects() {
   return !QUORATE_TRY(context_.loose.List(1)).empty();
 }
 
-void Repacker::NoteInstalled(const std::string& pack, Lsn entry) {
-  const MutexLock lock(mutex_);
-  Lsn& newest = installed_[pack];
-  newest = std::max(newest, entry);
-  retired_.erase(pack);
-}
-
-bool Repacker::KeepFor(const std::string& pack, Lsn entry) {
-  const MutexLock lock(mutex_);
-  Lsn& newest = installed_[pack];
-  newest = std::max(newest, entry);
-  return !retired_.contains(pack);
-}
-
-Status Repacker::AddToInventory(const std::string& pack, Lsn entry) {
-  const MutexLock lock(mutex_);
-  return retired_.contains(pack) ? Ok() : context_.inventory.AddPack(pack, entry);
-}
-
-Status Repacker::AdoptPacks() {
-  const MutexLock lock(mutex_);  // No pack is retired or removed meanwhile.
-  Result<std::vector<std::string>> names = context_.files.List(context_.packs());
-  if (!names && names.error().code() == Code::kNotFound) {
-    return Ok();
-  }
-  for (const std::string& name : QUORATE_TRY(names)) {
-    const std::string pack = name.substr(0, name.rfind('.'));
-    if (name.starts_with("pack-") && name.ends_with(".idx") && !retired_.contains(pack)) {
-      context_.inventory.AdoptPack(pack);
-    }
-  }
-  return Ok();
-}
-
-std::set<std::string> Repacker::ListRetired() const {
-  const MutexLock lock(mutex_);
-  return retired_;
-}
-
 Result<std::vector<PackFile>> Repacker::ListWithRetired() {
   std::vector<PackFile> packs = QUORATE_TRY(ListPacks(context_.files, context_.packs()));
   const MutexLock lock(mutex_);
@@ -150,9 +111,7 @@ Result<std::vector<PackFile>> Repacker::ListWithRetired() {
 // The packs in use. Those that only wait for the last reader to end have been replaced.
 Result<std::vector<PackFile>> Repacker::List() {
   std::vector<PackFile> packs = QUORATE_TRY(ListWithRetired());
-  const MutexLock lock(mutex_);
-  std::erase_if(packs, [this](const PackFile& pack)
-                           QUORATE_REQUIRES(mutex_) { return retired_.contains(pack.name); });
+  context_.pack_table.EraseRetired(packs);
   return packs;
 }
 
@@ -173,11 +132,12 @@ Result<RepackReport> Repacker::Run(const RepackRequest& request) {
 
 Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   RepackReport report;
-  QUORATE_TRY(RemoveRetired());
+  QUORATE_TRY(context_.pack_table.RemoveRetired());
   // The tips were read before: the packs on the disk have all that they reach.
   QUORATE_TRY(context_.flush.Run());
   report.loose_packed = QUORATE_TRY(PackLooseObjects(request));
-  std::vector<PackFile> packs = QUORATE_TRY(Removable(request.durable));
+  std::vector<PackFile> packs = QUORATE_TRY(List());
+  context_.pack_table.EraseNamedByLog(packs, request.durable);
   const Lsn newest_drop = context_.dropped.newest();
   const std::vector<PackFile> with_dropped = QUORATE_TRY(FindDropped(packs, request));
   std::string joint;
@@ -190,8 +150,8 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   }
   QUORATE_TRY(WriteIndexes(packs, request));
   QUORATE_TRY(graph_.Update(request, !with_dropped.empty()));
-  QUORATE_TRY(Retire(packs));
-  QUORATE_TRY(RemoveRetired());
+  QUORATE_TRY(context_.pack_table.Retire(packs));
+  QUORATE_TRY(context_.pack_table.RemoveRetired());
   QUORATE_TRY(ForgetDropped(newest_drop, request));
   QUORATE_TRY(request.everything ? RenewDeltas(joint, request) : Ok());
   QUORATE_TRY(graph_.CompleteFilters(request));
@@ -260,11 +220,8 @@ Status Repacker::RemoveLeftovers() {
         }
         QUORATE_TRY(context_.files.RemoveAll(directory + "/" + name));
       } else if (name.ends_with(kReplaced)) {
-        const std::string pack = name.substr(0, name.size() - kReplaced.size());
-        const MutexLock lock(mutex_);
-        if (!installed_.contains(pack)) {  // Otherwise its files may be taking their names.
-          QUORATE_TRY(RemoveReplaced(directory + "/" + pack));
-        }
+        QUORATE_TRY(context_.pack_table.FinishRemoval(
+            directory, name.substr(0, name.size() - kReplaced.size())));
       }
     }
   }
@@ -323,19 +280,6 @@ Result<std::uint64_t> Repacker::PackOneBatch(const std::vector<git::ObjectId>& i
   return done.size();
 }
 
-// Not those that a start may have to install again.
-Result<std::vector<PackFile>> Repacker::Removable(Lsn durable) {
-  std::vector<PackFile> packs = QUORATE_TRY(List());
-  const MutexLock lock(mutex_);
-  std::erase_if(installed_, [durable](const auto& item) { return item.second <= durable; });
-  if (QUORATE_INJECTED(context_.options.testing, join_needed_packs)) {
-    installed_.clear();
-  }
-  std::erase_if(packs, [this](const PackFile& pack)
-                           QUORATE_REQUIRES(mutex_) { return installed_.contains(pack.name); });
-  return packs;
-}
-
 std::string Repacker::ScratchPath(std::string_view suffix) const {
   return context_.incoming() + "/" + std::string(kScratch) + std::string(suffix);
 }
@@ -343,10 +287,7 @@ std::string Repacker::ScratchPath(std::string_view suffix) const {
 // Git finds a pack by its index, so the pack must be there first.
 Status Repacker::Publish(const std::string& scratch, const std::string& name) {
   const std::string path = context_.packs() + "/" + name;
-  {
-    const MutexLock lock(mutex_);
-    retired_.erase(name);  // An older pack of this name may wait for its removal.
-  }
+  context_.pack_table.Revive(name);
   if (QUORATE_INJECTED(context_.options.testing, publish_index_first)) {
     QUORATE_TRY(context_.files.Rename(scratch + ".idx", path + ".idx"));
     QUORATE_TRY(context_.files.Sync(context_.packs()));
@@ -390,53 +331,6 @@ Result<StoreFigures> Repacker::Measure() {
   }
   figures.files += figures.loose_objects;
   return figures;
-}
-
-Status Repacker::Retire(const std::vector<PackFile>& packs) {
-  std::vector<std::string> names;
-  MutexLock lock(mutex_);
-  for (const PackFile& pack : packs) {
-    // The log may have brought the pack again meanwhile, or a push may be about to.
-    if (!installed_.contains(pack.name) && !context_.staged_packs.IsHeld(pack.name)) {
-      names.push_back(pack.name);
-      retired_.insert(pack.name);
-      context_.inventory.ForgetPack(pack.name);
-    }
-  }
-  lock.Unlock();
-  if (!names.empty()) {
-    // Otherwise a start after a power cut could take the removed packs for lost ones.
-    QUORATE_TRY(context_.inventory.Save(/*sync=*/true));
-    context_.git_readers.Retire(std::move(names));
-  }
-  return Ok();
-}
-
-// A crash leaves them where they are, and the next run joins them again.
-Status Repacker::RemoveRetired() {
-  for (const std::string& name : context_.git_readers.TakeUnused()) {
-    const MutexLock lock(mutex_);  // No pack takes the name meanwhile.
-    if (retired_.erase(name) == 0) {
-      continue;  // The log has brought the pack again.
-    }
-    QUORATE_CHECK(!context_.inventory.HasPack(name));
-    // A pack without an index may be all that is left of somebody's work after a fault of the disk, so
-    // nothing that finds one may remove it. This one is known by its name if the process ends here.
-    const std::string path = context_.packs() + "/" + name;
-    QUORATE_TRY(context_.files.Rename(path + ".pack", path + std::string(kReplaced)));
-    context_.packed.OnChanged(name);
-    QUORATE_FAULT("git.upkeep_remove");
-    QUORATE_TRY(RemoveReplaced(path));
-  }
-  return Ok();
-}
-
-// The same pack may have come again since it was renamed.
-Status Repacker::RemoveReplaced(const std::string& path) {
-  if (!context_.files.Exists(path + ".pack")) {
-    QUORATE_TRY(context_.files.RemoveAll(path + ".idx"));
-  }
-  return context_.files.RemoveAll(path + std::string(kReplaced));
 }
 
 }  // namespace quorate::objects::internal

@@ -12,7 +12,6 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <set>
 #include <stop_token>
@@ -39,32 +38,13 @@ class Repacker {
   Result<RepackNeed> Need();
   Result<RepackReport> Run(const RepackRequest& request);
 
-  // Any thread. A large fetch walks the objects that the multi-pack index lacks.
-  void NoteClone() { ++clones_; }
-
   // Of a run that was killed.
   Status RemoveLeftovers();
-  // The replaced packs that no process reads any more.
-  Status RemoveRetired();
-  // The names of the replaced packs. A hold that is taken now does not keep them.
-  std::set<std::string> ListRetired() const;
 
   Result<StoreFigures> Measure();
   Result<std::uint64_t> MeasureLiveBytes();
   // Whether a pack that is shared, or one that is not, has any of these raw names, which are in order.
   Result<bool> HasAnyOf(const std::string& names, bool shared);
-
-  // A pack with this name was installed for `entry`. Until the entry's objects are durable the log
-  // may have to install it again, so the files must stay where they are. Called before the files
-  // take the name: an older pack of this name may be about to be removed.
-  void NoteInstalled(const std::string& pack, Lsn entry);
-  // An entry names the pack, too: its files stay until that entry's objects are durable. False if the pack was replaced
-  // before, and waits for its removal.
-  bool KeepFor(const std::string& pack, Lsn entry);
-
-  // Both leave out packs that were replaced. The first adds a new pack, and the second all that are in the folder.
-  Status AddToInventory(const std::string& pack, Lsn entry);
-  Status AdoptPacks();
 
  private:
   Result<RepackReport> RunSteps(const RepackRequest& request);
@@ -80,7 +60,6 @@ class Repacker {
   std::string ScratchPath(std::string_view suffix) const;
   Result<std::uint64_t> PackLooseObjects(const RepackRequest& request);
   Result<std::uint64_t> PackOneBatch(const std::vector<git::ObjectId>& ids);
-  Result<std::vector<PackFile>> Removable(Lsn durable);
   enum class JoinFor : std::uint8_t { kFewerPacks, kDropping, kNewDeltas };
   Result<std::string> Join(const std::vector<PackFile>& packs, const RepackRequest& request,
                            JoinFor purpose);
@@ -119,16 +98,11 @@ class Repacker {
                                    const RepackRequest& request);
   Result<std::vector<PackFile>> ListWithRetired();
   Result<std::vector<PackFile>> List();
-  Status Retire(const std::vector<PackFile>& packs);
-  Status RemoveReplaced(const std::string& path);  // REQUIRES: mutex_ is held.
 
   StoreContext& context_;
   GraphWriter graph_{context_};
-  std::atomic<std::uint64_t> clones_ = 0;            // Since the index was renewed.
   std::atomic<std::uint64_t> reviewed_objects_ = 0;  // In all packs, after the last run.
   mutable Mutex mutex_;                              // Guards what follows.
-  std::map<std::string, Lsn> installed_ QUORATE_GUARDED_BY(mutex_);  // Packs that the log may name.
-  std::set<std::string> retired_ QUORATE_GUARDED_BY(mutex_);  // Packs that wait for their removal.
   bool only_damaged_loose_ QUORATE_GUARDED_BY(mutex_) =
       false;                              // No loose object is left that can be read.
   Lsn swept_ QUORATE_GUARDED_BY(mutex_);  // What entries up to here have dropped was looked for.

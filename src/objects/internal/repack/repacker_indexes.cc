@@ -34,7 +34,7 @@ Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const Repac
   request.on_step("indexing " + std::to_string(TotalObjects(packs)) + " objects");
   // The index is durable below, and so are the names of its packs.
   QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
-  clones_ = 0;
+  context_.clones = 0;
   return context_.indexes.Renew([&] { return RenewIndexes(packs, request); });
 }
 

@@ -58,7 +58,8 @@ Status LinkPacks(StoreContext& context, const std::vector<PackFile>& packs,
 
 // Searches the pack for deltas again if it seems to lack them. Replaces it if that pays.
 Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& request) {
-  const std::vector<PackFile> packs = QUORATE_TRY(Removable(request.durable));
+  std::vector<PackFile> packs = QUORATE_TRY(List());
+  context_.pack_table.EraseNamedByLog(packs, request.durable);
   const auto pack = std::ranges::find(packs, name, &PackFile::name);
   // This run may have written the pack, and writes it up to twice more.
   if (pack == packs.end() || pack->bytes > request.bytes_max / 3) {
@@ -75,8 +76,8 @@ Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& reque
     return Ok();
   }
   QUORATE_TRY(WriteIndexes({*pack}, request));
-  QUORATE_TRY(Retire({*pack}));
-  return RemoveRetired();
+  QUORATE_TRY(context_.pack_table.Retire({*pack}));
+  return context_.pack_table.RemoveRetired();
 }
 
 // Returns the name of the new pack, which is durable. kNewDeltas takes one pack, and returns that

@@ -77,7 +77,7 @@ Status SharePacks(StoreContext& from, StoreContext& to) {
     QUORATE_TRY(to.files.Sync(folder));
   }
   to.inventory.SetVerified(from.inventory.is_verified());
-  return to.repack.AdoptPacks();
+  return to.pack_table.AdoptPacks();
 }
 
 }  // namespace quorate::objects::internal

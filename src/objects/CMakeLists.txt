@@ -23,47 +23,47 @@ quorate_module(objects
     internal/fetch/form_encoder.h
     internal/fetch/negotiation.h
     internal/fetch/new_objects.h
-    internal/fetch/pack_assembler.h
+    internal/common/pack_assembler.h
     internal/fetch/pack_plan.h
     internal/fetch/pack_stream.h
     internal/fetch/store_fetch_source.h
     internal/fetch/thin_pack.h
-    internal/fsck.h
-    internal/git_child.h
-    internal/git_step.h
-    internal/inventory_keeper.h
-    internal/lfs_part.h
-    internal/pack_names.h
-    internal/pack_table.h
+    internal/store/fsck.h
+    internal/common/git_child.h
+    internal/common/git_step.h
+    internal/files/inventory_keeper.h
+    internal/common/lfs_part.h
+    internal/common/pack_names.h
+    internal/store/pack_table.h
     internal/prune/connectivity_check.h
     internal/prune/drop_planner.h
-    internal/prune/drop_watch.h
-    internal/prune/dropped_objects.h
+    internal/files/drop_watch.h
+    internal/files/dropped_objects.h
     internal/prune/find_lfs_pointers.h
     internal/prune/find_references.h
     internal/prune/fork_memory.h
     internal/prune/fork_plan.h
     internal/prune/links.h
-    internal/prune/name_set.h
-    internal/prune/origin.h
+    internal/common/name_set.h
+    internal/files/origin.h
     internal/prune/reach_layers.h
     internal/read/ancestry.h
     internal/read/bitmap_index.h
     internal/read/bitmap_loader.h
     internal/read/commit_graphs.h
     internal/read/git_readers.h
-    internal/read/index_guard.h
+    internal/store/index_guard.h
     internal/read/loose_objects.h
     internal/read/object_head.h
     internal/read/object_reader.h
     internal/read/object_sizes.h
-    internal/read/pack_files.h
-    internal/read/pack_salvage.h
+    internal/files/pack_files.h
+    internal/store/pack_salvage.h
     internal/read/pack_view.h
     internal/read/packed_objects.h
     internal/read/recent_objects.h
-    internal/read/stray_objects.h
-    internal/receive/flush.h
+    internal/store/stray_objects.h
+    internal/store/flush.h
     internal/receive/index_in_process.h
     internal/receive/index_pack.h
     internal/receive/install.h
@@ -72,7 +72,7 @@ quorate_module(objects
     internal/receive/repeated_objects.h
     internal/receive/side_packs.h
     internal/receive/small_check.h
-    internal/receive/unsynced_packs.h
+    internal/files/unsynced_packs.h
     internal/receive/warning_lines.h
     internal/repack/family_indexes.h
     internal/repack/graph_writer.h
@@ -84,8 +84,8 @@ quorate_module(objects
     internal/repack/pack_layout.h
     internal/repack/share_packs.h
     internal/repack/repacker.h
-    internal/store_context.h
-    internal/unsafe_options.h
+    internal/store/store_context.h
+    internal/common/unsafe_options.h
     index_copy.h
     inventory.h
     lfs_doubt.h
@@ -121,44 +121,44 @@ quorate_module(objects
     internal/fetch/form_encoder.cc
     internal/fetch/negotiation.cc
     internal/fetch/new_objects.cc
-    internal/fetch/pack_assembler.cc
+    internal/common/pack_assembler.cc
     internal/fetch/pack_plan.cc
     internal/fetch/pack_stream.cc
     internal/fetch/store_fetch_source.cc
     internal/fetch/thin_pack.cc
-    internal/fsck.cc
-    internal/git_child.cc
-    internal/git_step.cc
-    internal/inventory_keeper.cc
-    internal/pack_names.cc
-    internal/pack_table.cc
+    internal/store/fsck.cc
+    internal/common/git_child.cc
+    internal/common/git_step.cc
+    internal/files/inventory_keeper.cc
+    internal/common/pack_names.cc
+    internal/store/pack_table.cc
     internal/prune/connectivity_check.cc
     internal/prune/drop_planner.cc
-    internal/prune/drop_watch.cc
-    internal/prune/dropped_objects.cc
+    internal/files/drop_watch.cc
+    internal/files/dropped_objects.cc
     internal/prune/find_lfs_pointers.cc
     internal/prune/find_references.cc
     internal/prune/fork_memory.cc
     internal/prune/fork_plan.cc
     internal/prune/links.cc
-    internal/prune/origin.cc
+    internal/files/origin.cc
     internal/prune/reach_layers.cc
     internal/read/ancestry.cc
     internal/read/bitmap_index.cc
     internal/read/bitmap_loader.cc
     internal/read/commit_graphs.cc
     internal/read/git_readers.cc
-    internal/read/index_guard.cc
+    internal/store/index_guard.cc
     internal/read/loose_objects.cc
     internal/read/object_reader.cc
     internal/read/object_sizes.cc
-    internal/read/pack_files.cc
-    internal/read/pack_salvage.cc
+    internal/files/pack_files.cc
+    internal/store/pack_salvage.cc
     internal/read/pack_view.cc
     internal/read/packed_objects.cc
     internal/read/recent_objects.cc
-    internal/read/stray_objects.cc
-    internal/receive/flush.cc
+    internal/store/stray_objects.cc
+    internal/store/flush.cc
     internal/receive/index_in_process.cc
     internal/receive/index_pack.cc
     internal/receive/install.cc
@@ -167,7 +167,7 @@ quorate_module(objects
     internal/receive/repeated_objects.cc
     internal/receive/side_packs.cc
     internal/receive/small_check.cc
-    internal/receive/unsynced_packs.cc
+    internal/files/unsynced_packs.cc
     internal/repack/family_indexes.cc
     internal/repack/graph_writer.cc
     internal/repack/join_entries.cc
@@ -182,7 +182,7 @@ quorate_module(objects
     internal/repack/repacker_family.cc
     internal/repack/repacker_indexes.cc
     internal/repack/repacker_join.cc
-    internal/store_context.cc
+    internal/store/store_context.cc
     index_copy.cc
     inventory.cc
     lfs_receiver.cc
@@ -218,7 +218,7 @@ quorate_module(objects
     internal/repack/join_order_test.cc
     internal/repack/merge_plan_test.cc
     internal/repack/pack_join_test.cc
-    internal/store_context_test.cc
+    internal/store/store_context_test.cc
     lfs_store_test.cc
     lru_map_test.cc
     object_store_check_test.cc

@@ -10,8 +10,8 @@
 #include "git/pack/pack_format.h"
 #include "git/pack/zlib.h"
 #include "objects/derived_indexes.h"
-#include "objects/internal/read/pack_files.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/files/pack_files.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects {
 namespace {

@@ -7,7 +7,7 @@
 #include <tuple>
 
 #include "env/posix/hard_link.h"
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/internal/repack/merge_plan.h"
 #include "objects/object_names.h"
 #include "objects/object_store.h"

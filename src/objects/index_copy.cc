@@ -9,8 +9,8 @@
 
 #include "base/bytes.h"
 #include "objects/derived_indexes.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/internal/read/commit_graphs.h"
-#include "objects/internal/read/pack_files.h"
 
 namespace quorate::objects {
 namespace {

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/fault_point.h"
-#include "objects/internal/lfs_part.h"
+#include "objects/internal/common/lfs_part.h"
 #include "objects/lfs_store.h"
 
 namespace quorate::objects {

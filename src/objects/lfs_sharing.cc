@@ -13,7 +13,7 @@
 
 #include "env/device_error.h"
 #include "env/posix/hard_link.h"
-#include "objects/internal/lfs_part.h"
+#include "objects/internal/common/lfs_part.h"
 #include "objects/lfs_store.h"
 
 namespace quorate::objects {

@@ -15,7 +15,7 @@
 #include "base/fault_point.h"
 #include "env/device_error.h"
 #include "env/posix/hard_link.h"
-#include "objects/internal/lfs_part.h"
+#include "objects/internal/common/lfs_part.h"
 
 namespace quorate::objects {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "git/object/lfs_pointer.h"
-#include "objects/internal/lfs_part.h"
+#include "objects/internal/common/lfs_part.h"
 #include "objects/lfs_store.h"
 
 namespace quorate::objects {

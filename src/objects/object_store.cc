@@ -9,10 +9,9 @@
 #include "base/bytes.h"
 #include "base/catch_exceptions.h"
 #include "git/object/parsed_object.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/internal/fetch/store_fetch_source.h"
 #include "objects/internal/fetch/thin_pack.h"
-#include "objects/internal/fsck.h"
-#include "objects/internal/pack_names.h"
 #include "objects/internal/prune/connectivity_check.h"
 #include "objects/internal/prune/drop_planner.h"
 #include "objects/internal/prune/find_lfs_pointers.h"
@@ -25,7 +24,8 @@
 #include "objects/internal/receive/side_packs.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/repack/share_packs.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/fsck.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects {
 

@@ -35,8 +35,8 @@
 #include "objects/connectivity.h"
 #include "objects/drop_plan.h"
 #include "objects/fsck.h"
+#include "objects/internal/common/unsafe_options.h"
 #include "objects/internal/read/object_head.h"
-#include "objects/internal/unsafe_options.h"
 #include "objects/inventory.h"
 #include "objects/lfs_pointers.h"
 #include "objects/pack_installer.h"
@@ -278,7 +278,7 @@ class ObjectStore final : public PackInstaller {
   // The bytes of the packs in use, without those of dropped objects. Writes the objects in memory first. While Repack()
   // runs, a pack and its replacement may both count.
   Result<std::uint64_t> MeasureLiveBytes();
-  // Looks for missing and damaged objects (objects/internal/fsck.h). Blocks, for minutes with a large
+  // Looks for missing and damaged objects (objects/internal/store/fsck.h). Blocks, for minutes with a large
   // store. Its errors mean that the check could not be made.
   Result<FsckReport> Fsck(const FsckRequest& request);
 

@@ -1,8 +1,8 @@
 #include "objects/pack_selection.h"
 
 #include "base/bytes.h"
-#include "objects/internal/git_step.h"
-#include "objects/internal/read/index_guard.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/store/index_guard.h"
 
 namespace quorate::objects {
 

@@ -17,11 +17,11 @@
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_index.h"
 #include "git/pack/pack_reader.h"
-#include "objects/internal/git_step.h"
-#include "objects/internal/pack_names.h"
-#include "objects/internal/read/pack_files.h"
-#include "objects/internal/read/pack_salvage.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/common/pack_names.h"
+#include "objects/internal/files/pack_files.h"
+#include "objects/internal/store/pack_salvage.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects {
 namespace {

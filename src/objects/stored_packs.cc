@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/internal/repack/merge_plan.h"
 
 namespace quorate::objects {

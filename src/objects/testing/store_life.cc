@@ -8,7 +8,7 @@
 #include <set>
 #include <utility>
 
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 
 namespace quorate::objects {
 namespace {

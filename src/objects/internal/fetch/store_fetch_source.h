@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/query_source.h"
 
 namespace quorate::objects::internal {

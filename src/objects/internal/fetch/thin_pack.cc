@@ -6,9 +6,9 @@
 
 #include "git/pack/pack_stream_check.h"
 #include "objects/fetch_answer.h"
+#include "objects/internal/common/git_step.h"
 #include "objects/internal/fetch/store_fetch_source.h"
-#include "objects/internal/git_step.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

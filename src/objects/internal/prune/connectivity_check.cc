@@ -13,11 +13,11 @@
 #include "git/object/link_scanner.h"
 #include "git/object/parsed_object.h"
 #include "git/pack/pack_format.h"
-#include "objects/internal/git_step.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/common/name_set.h"
 #include "objects/internal/prune/find_lfs_pointers.h"
 #include "objects/internal/prune/fork_memory.h"
-#include "objects/internal/prune/name_set.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

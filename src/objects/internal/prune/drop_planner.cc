@@ -14,13 +14,13 @@
 
 #include "base/bytes.h"
 #include "env/posix/hard_link.h"
-#include "objects/internal/git_step.h"
-#include "objects/internal/pack_names.h"
-#include "objects/internal/prune/drop_watch.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/common/pack_names.h"
+#include "objects/internal/files/drop_watch.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/internal/prune/fork_plan.h"
 #include "objects/internal/prune/links.h"
-#include "objects/internal/read/pack_files.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/object_names.h"
 #include "objects/pack_selection.h"
 

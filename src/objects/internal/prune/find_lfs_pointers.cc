@@ -16,9 +16,9 @@
 #include <utility>
 #include <vector>
 
-#include "objects/internal/git_step.h"
-#include "objects/internal/read/pack_files.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/files/pack_files.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/object_names.h"
 
 namespace quorate::objects {

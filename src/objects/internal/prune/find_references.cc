@@ -2,8 +2,8 @@
 
 #include <set>
 
-#include "objects/internal/git_step.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

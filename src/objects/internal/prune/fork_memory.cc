@@ -3,7 +3,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/object_cache.h"
 
 namespace quorate::objects::internal {

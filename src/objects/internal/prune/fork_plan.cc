@@ -10,7 +10,7 @@
 
 #include "git/object/parsed_object.h"
 #include "objects/internal/prune/fork_memory.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/object_names.h"
 
 namespace quorate::objects::internal {

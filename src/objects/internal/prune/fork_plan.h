@@ -7,8 +7,8 @@
 
 #include "base/result.h"
 #include "objects/drop_plan.h"
-#include "objects/internal/prune/name_set.h"
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/common/name_set.h"
+#include "objects/internal/files/pack_files.h"
 
 namespace quorate::objects::internal {
 

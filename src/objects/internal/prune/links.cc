@@ -7,7 +7,7 @@
 #include <string>
 
 #include "git/object/link_scanner.h"
-#include "objects/internal/git_step.h"
+#include "objects/internal/common/git_step.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -9,7 +9,7 @@
 #include "env/child.h"
 #include "git/object/object.h"
 #include "git/object/object_id.h"
-#include "objects/internal/git_child.h"
+#include "objects/internal/common/git_child.h"
 
 namespace quorate::objects::internal {
 

@@ -15,7 +15,7 @@
 #include "git/object/object.h"
 #include "git/object/object_id.h"
 #include "objects/damage_watch.h"
-#include "objects/internal/prune/dropped_objects.h"
+#include "objects/internal/files/dropped_objects.h"
 #include "objects/internal/read/loose_objects.h"
 #include "objects/internal/read/packed_objects.h"
 #include "objects/internal/read/recent_objects.h"

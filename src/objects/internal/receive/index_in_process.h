@@ -12,7 +12,7 @@
 
 #include "git/object/object_check.h"
 #include "objects/internal/receive/index_pack.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 

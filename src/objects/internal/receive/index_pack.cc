@@ -13,7 +13,7 @@
 #include "git/object/lfs_pointer.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_index.h"
-#include "objects/internal/git_step.h"
+#include "objects/internal/common/git_step.h"
 #include "objects/internal/prune/links.h"
 #include "objects/internal/read/object_sizes.h"
 

@@ -20,7 +20,7 @@
 #include "git/pack/pack_indexing.h"
 #include "objects/internal/read/object_reader.h"
 #include "objects/internal/receive/warning_lines.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 

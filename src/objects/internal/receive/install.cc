@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/fault_point.h"
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/internal/receive/index_in_process.h"
 #include "objects/internal/receive/index_pack.h"
 #include "objects/internal/receive/quarantined.h"

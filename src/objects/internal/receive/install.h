@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/pack_installer.h"
 
 namespace quorate::objects::internal {

@@ -7,7 +7,7 @@
 
 #include "objects/internal/receive/index_pack.h"
 #include "objects/internal/receive/small_check.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/pack_installer.h"
 
 namespace quorate::objects::internal {

@@ -15,7 +15,7 @@
 #include "objects/internal/receive/index_pack.h"
 #include "objects/internal/receive/small_check.h"
 #include "objects/internal/receive/warning_lines.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/object_store.h"
 
 namespace quorate::objects::internal {

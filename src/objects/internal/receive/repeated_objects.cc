@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "objects/internal/git_step.h"
+#include "objects/internal/common/git_step.h"
 
 namespace quorate::objects::internal {
 

@@ -8,8 +8,8 @@
 
 #include "base/fault_point.h"
 #include "git/pack/pack_format.h"
-#include "objects/internal/pack_names.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/common/pack_names.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

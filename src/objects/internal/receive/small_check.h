@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "git/object/object_check.h"
 #include "git/pack/pack_reader.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/object_store.h"
 
 namespace quorate::objects::internal {

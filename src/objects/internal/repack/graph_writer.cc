@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "git/history/history_walk.h"
-#include "objects/internal/git_step.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/query_source.h"
 #include "objects/testing/object_store_fixture.h"
 

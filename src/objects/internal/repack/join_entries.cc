@@ -8,10 +8,10 @@
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_index.h"
 #include "git/pack/zlib.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/internal/fetch/pack_stream.h"
-#include "objects/internal/pack_names.h"
 #include "objects/internal/read/pack_view.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -15,7 +15,7 @@
 #include "base/result.h"
 #include "env/posix/mapped_file.h"
 #include "objects/internal/fetch/fetch_items.h"
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/stored_object.h"
 
 namespace quorate::objects::internal {

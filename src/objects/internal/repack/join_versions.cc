@@ -13,7 +13,7 @@
 #include "git/pack/zlib.h"
 #include "objects/internal/fetch/form_encoder.h"
 #include "objects/internal/repack/join_order.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

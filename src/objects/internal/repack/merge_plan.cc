@@ -7,7 +7,7 @@
 #include <string>
 #include <utility>
 
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/pack_names.h"
 
 namespace quorate::objects::internal {
 namespace {

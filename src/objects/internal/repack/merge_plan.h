@@ -5,7 +5,7 @@
 #include <optional>
 #include <vector>
 
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 
 namespace quorate::objects::internal {
 

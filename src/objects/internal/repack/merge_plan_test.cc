@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "base/digest.h"
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/pack_names.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -5,12 +5,12 @@
 
 #include "base/bytes.h"
 #include "git/pack/pack_indexing.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/internal/fetch/pack_stream.h"
-#include "objects/internal/pack_names.h"
 #include "objects/internal/repack/join_entries.h"
 #include "objects/internal/repack/join_order.h"
 #include "objects/internal/repack/join_versions.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/repack.h"
 
 namespace quorate::objects::internal {

@@ -10,7 +10,7 @@
 
 #include "base/result.h"
 #include "git/object/object_id.h"
-#include "objects/internal/prune/name_set.h"
+#include "objects/internal/common/name_set.h"
 
 namespace quorate::objects::internal {
 

@@ -10,10 +10,10 @@
 #include "base/fault_point.h"
 #include "base/injected_bug.h"
 #include "git/pack/zlib.h"
-#include "objects/internal/fetch/pack_assembler.h"
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/pack_assembler.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/internal/repack/merge_plan.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

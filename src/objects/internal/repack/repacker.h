@@ -23,7 +23,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "git/object/object_id.h"
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/internal/repack/graph_writer.h"
 #include "objects/repack.h"
 

@@ -15,7 +15,7 @@
 #include "objects/internal/repack/merge_plan.h"
 #include "objects/internal/repack/pack_layout.h"
 #include "objects/internal/repack/repacker.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

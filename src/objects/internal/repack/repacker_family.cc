@@ -14,7 +14,7 @@
 #include "objects/family_files.h"
 #include "objects/internal/repack/merge_plan.h"
 #include "objects/internal/repack/repacker.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/object_names.h"
 
 namespace quorate::objects::internal {

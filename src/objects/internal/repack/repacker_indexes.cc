@@ -3,12 +3,12 @@
 #include <set>
 
 #include "base/injected_bug.h"
-#include "objects/internal/git_step.h"
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/internal/repack/family_indexes.h"
 #include "objects/internal/repack/merge_plan.h"
 #include "objects/internal/repack/repacker.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 

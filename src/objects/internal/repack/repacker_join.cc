@@ -6,13 +6,13 @@
 #include "env/posix/hard_link.h"
 #include "git/memory_settings.h"
 #include "git/pack/pack_writer.h"
-#include "objects/internal/git_step.h"
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/git_step.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/internal/repack/merge_plan.h"
 #include "objects/internal/repack/pack_join.h"
 #include "objects/internal/repack/pack_layout.h"
 #include "objects/internal/repack/repacker.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "env/posix/hard_link.h"
 #include "objects/internal/receive/side_packs.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

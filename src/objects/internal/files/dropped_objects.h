@@ -19,8 +19,8 @@
 #include "base/result.h"
 #include "env/file_system.h"
 #include "git/object/object_id.h"
-#include "objects/internal/inventory_keeper.h"
-#include "objects/internal/prune/name_set.h"
+#include "objects/internal/common/name_set.h"
+#include "objects/internal/files/inventory_keeper.h"
 
 namespace quorate::objects::internal {
 

@@ -1,4 +1,4 @@
-#include "objects/internal/fsck.h"
+#include "objects/internal/store/fsck.h"
 
 #include <csignal>
 #include <limits>
@@ -10,9 +10,9 @@
 #include "base/bytes.h"
 #include "env/child.h"
 #include "env/device_error.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/internal/read/object_sizes.h"
-#include "objects/internal/read/pack_files.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 #include "objects/store_folders.h"
 
 namespace quorate::objects::internal {

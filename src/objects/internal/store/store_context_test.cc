@@ -1,4 +1,4 @@
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "objects/internal/pack_table.h"
+#include "objects/internal/store/pack_table.h"
 
 #include <algorithm>
 #include <utility>
@@ -6,8 +6,8 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "base/injected_bug.h"
-#include "objects/internal/pack_names.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/common/pack_names.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 

@@ -1,4 +1,4 @@
-#include "objects/internal/read/pack_salvage.h"
+#include "objects/internal/store/pack_salvage.h"
 
 #include <absl/container/flat_hash_set.h>
 
@@ -16,7 +16,7 @@
 #include "git/pack/pack_stream_check.h"
 #include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

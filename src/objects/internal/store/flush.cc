@@ -1,4 +1,4 @@
-#include "objects/internal/receive/flush.h"
+#include "objects/internal/store/flush.h"
 
 #include <algorithm>
 #include <string>
@@ -8,10 +8,10 @@
 #include "base/fault_point.h"
 #include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
-#include "objects/internal/fetch/pack_assembler.h"
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/pack_assembler.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/internal/read/recent_objects.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -1,10 +1,10 @@
-#include "objects/internal/receive/unsynced_packs.h"
+#include "objects/internal/files/unsynced_packs.h"
 
 #include <optional>
 #include <string_view>
 #include <utility>
 
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/pack_names.h"
 
 namespace quorate::objects::internal {
 namespace {

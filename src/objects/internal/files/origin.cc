@@ -1,4 +1,4 @@
-#include "objects/internal/prune/origin.h"
+#include "objects/internal/files/origin.h"
 
 #include <fmt/format.h>
 

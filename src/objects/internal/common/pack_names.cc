@@ -1,4 +1,4 @@
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/pack_names.h"
 
 #include <charconv>
 

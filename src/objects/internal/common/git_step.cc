@@ -1,4 +1,4 @@
-#include "objects/internal/git_step.h"
+#include "objects/internal/common/git_step.h"
 
 #include <csignal>
 #include <utility>

@@ -1,12 +1,12 @@
-#include "objects/internal/inventory_keeper.h"
+#include "objects/internal/files/inventory_keeper.h"
 
 #include <utility>
 
 #include "base/crc32c.h"
 #include "env/device_error.h"
-#include "objects/internal/pack_names.h"
-#include "objects/internal/read/pack_files.h"
-#include "objects/internal/write_synced.h"
+#include "objects/internal/common/pack_names.h"
+#include "objects/internal/common/write_synced.h"
+#include "objects/internal/files/pack_files.h"
 #include "objects/object_store.h"
 
 namespace quorate::objects::internal {

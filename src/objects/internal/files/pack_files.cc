@@ -1,4 +1,4 @@
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 
 #include <algorithm>
 #include <filesystem>
@@ -12,7 +12,7 @@
 #include "git/pack/chunk_table.h"
 #include "git/pack/multi_pack_file.h"
 #include "git/pack/pack_format.h"
-#include "objects/internal/prune/name_set.h"
+#include "objects/internal/common/name_set.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -1,11 +1,11 @@
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 #include <algorithm>
 #include <utility>
 
 #include "base/check.h"
 #include "base/injected_bug.h"
-#include "objects/internal/pack_names.h"
+#include "objects/internal/common/pack_names.h"
 #include "objects/object_cache.h"
 
 namespace quorate::objects::internal {

@@ -1,4 +1,4 @@
-#include "objects/internal/fetch/pack_assembler.h"
+#include "objects/internal/common/pack_assembler.h"
 
 #include "base/bytes.h"
 #include "base/check.h"

@@ -1,12 +1,12 @@
-#include "objects/internal/read/index_guard.h"
+#include "objects/internal/store/index_guard.h"
 
 #include <algorithm>
 #include <string_view>
 
 #include "env/device_error.h"
 #include "objects/derived_indexes.h"
-#include "objects/internal/read/pack_files.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/files/pack_files.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 

@@ -14,7 +14,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
-#include "objects/internal/inventory_keeper.h"
+#include "objects/internal/files/inventory_keeper.h"
 
 namespace quorate::objects::internal {
 

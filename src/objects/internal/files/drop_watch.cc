@@ -1,4 +1,4 @@
-#include "objects/internal/prune/drop_watch.h"
+#include "objects/internal/files/drop_watch.h"
 
 #include "git/object/link_scanner.h"
 

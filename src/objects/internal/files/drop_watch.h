@@ -12,7 +12,7 @@
 
 #include "base/mutex.h"
 #include "git/pack/pack_reader.h"
-#include "objects/internal/prune/name_set.h"
+#include "objects/internal/common/name_set.h"
 
 namespace quorate::objects::internal {
 

@@ -1,4 +1,4 @@
-#include "objects/internal/read/stray_objects.h"
+#include "objects/internal/store/stray_objects.h"
 
 #include <absl/container/flat_hash_map.h>
 
@@ -14,7 +14,7 @@
 #include "git/object/link_scanner.h"
 #include "git/object/object.h"
 #include "git/object/parsed_object.h"
-#include "objects/internal/store_context.h"
+#include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
 namespace {

@@ -1,4 +1,4 @@
-#include "objects/internal/git_child.h"
+#include "objects/internal/common/git_child.h"
 
 #include <cstddef>
 #include <utility>

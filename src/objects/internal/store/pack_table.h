@@ -14,7 +14,7 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "objects/internal/read/pack_files.h"
+#include "objects/internal/files/pack_files.h"
 
 namespace quorate::objects::internal {
 

@@ -12,7 +12,7 @@
 
 #include "base/result.h"
 #include "env/child.h"
-#include "objects/internal/git_child.h"
+#include "objects/internal/common/git_child.h"
 
 namespace quorate::objects::internal {
 

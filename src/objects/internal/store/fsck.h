@@ -17,7 +17,7 @@
 
 #include "base/result.h"
 #include "objects/fsck.h"
-#include "objects/internal/git_child.h"
+#include "objects/internal/common/git_child.h"
 
 namespace quorate::objects::internal {
 

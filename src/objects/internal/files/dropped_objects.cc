@@ -1,4 +1,4 @@
-#include "objects/internal/prune/dropped_objects.h"
+#include "objects/internal/files/dropped_objects.h"
 
 #include <algorithm>
 #include <iterator>

@@ -19,7 +19,7 @@ ALLOWED = {
     "service/lfs/locks.cc": "--force",
     "service/push/first_push.cc": "--object-format --reuse-name",
     # For an operator who starts, repairs or restores a node.
-    "archive/format/roster.cc": "--skip-failing",
+    "archive/contents/roster.cc": "--skip-failing",
     "cluster/disk/disk_fault.cc": "--accept-damaged-wal --accept-loss --data --join",
     "cluster/joiner.cc": "--advertise --help --join --peer --read-replica",
     "cluster/node_opening.cc": "--join",
@@ -28,7 +28,7 @@ ALLOWED = {
     # In the whole command for another task. No field of the refused request helps.
     "access/people.cc": "--admin",
     "access/renaming.cc": "--scope",
-    "archive/format/contents.cc": "--long",
+    "archive/contents/contents.cc": "--long",
     "archive/restore/restore.cc": "--revive-purged",
     "cluster/housekeeping/quotas.cc": "--prune",
     "cluster/partition/group_survey.cc": "--force",

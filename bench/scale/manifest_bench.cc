@@ -14,8 +14,8 @@
 #include <nlohmann/json.hpp>
 #include <string>
 
-#include "archive/format/contents.h"
-#include "archive/format/trial_index.h"
+#include "archive/contents/contents.h"
+#include "archive/contents/trial_index.h"
 #include "archive/storage/folder.h"
 #include "archive/write/listed_partitions.h"
 #include "archive/write/server_writer.h"

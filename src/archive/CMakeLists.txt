@@ -8,24 +8,24 @@ find_package(pugixml REQUIRED)
 quorate_module(archive COLD
   HEADERS
     format/archive_files.h
-    format/awaited.h
-    format/contents.h
-    format/dating.h
-    format/inventory.h
+    contents/awaited.h
+    contents/contents.h
+    contents/dating.h
+    contents/inventory.h
     format/lfs_copies.h
     format/manifest_times.h
-    format/partition_keys.h
-    format/purge_records.h
-    format/removals.h
+    contents/partition_keys.h
+    contents/purge_records.h
+    contents/removals.h
     format/repository_files.h
-    format/roster.h
+    contents/roster.h
     format/segment.h
     format/segment_chain.h
     format/server_records.h
-    format/state_digest.h
-    format/timelines.h
-    format/trial_index.h
-    format/trial_records.h
+    restore/state_digest.h
+    contents/timelines.h
+    contents/trial_index.h
+    contents/trial_records.h
     format/words.h
     restore/check_files.h
     restore/hook_positions.h
@@ -50,44 +50,44 @@ quorate_module(archive COLD
     storage/storage.h
     write/archiver.h
     write/clock_steps.h
-    write/contest.h
+    contents/contest.h
     write/expiry.h
     write/expiry_job.h
     write/expiry_proof.h
     write/fork_sharing.h
-    write/identity.h
+    contents/identity.h
     write/lfs_expiry.h
     write/manifest_ages.h
     write/lfs_writer.h
     write/listed_partitions.h
     write/manifest_keys.h
-    write/pack_plan.h
-    write/positions.h
+    contents/pack_plan.h
+    contents/positions.h
     write/renew.h
     write/repository_writer.h
     write/server_writer.h
-    write/archived_state.h
+    contents/archived_state.h
     write/tenure.h
   SOURCES
     format/archive_files.cc
-    format/awaited.cc
-    format/contents.cc
-    format/dating.cc
-    format/inventory.cc
+    contents/awaited.cc
+    contents/contents.cc
+    contents/dating.cc
+    contents/inventory.cc
     format/lfs_copies.cc
     format/manifest_times.cc
-    format/partition_keys.cc
-    format/purge_records.cc
-    format/removals.cc
+    contents/partition_keys.cc
+    contents/purge_records.cc
+    contents/removals.cc
     format/repository_files.cc
-    format/roster.cc
+    contents/roster.cc
     format/segment.cc
     format/segment_chain.cc
     format/server_records.cc
-    format/state_digest.cc
-    format/timelines.cc
-    format/trial_index.cc
-    format/trial_records.cc
+    restore/state_digest.cc
+    contents/timelines.cc
+    contents/trial_index.cc
+    contents/trial_records.cc
     format/words.cc
     restore/check_files.cc
     restore/hook_positions.cc
@@ -113,36 +113,36 @@ quorate_module(archive COLD
     write/archiver.cc
     write/archiver_work.cc
     write/clock_steps.cc
-    write/contest.cc
+    contents/contest.cc
     write/expiry.cc
     write/expiry_job.cc
     write/expiry_proof.cc
     write/fork_sharing.cc
-    write/identity.cc
+    contents/identity.cc
     write/lfs_expiry.cc
     write/manifest_ages.cc
     write/lfs_writer.cc
     write/listed_partitions.cc
     write/manifest_keys.cc
-    write/pack_plan.cc
-    write/positions.cc
+    contents/pack_plan.cc
+    contents/positions.cc
     write/renew.cc
     write/repository_writer.cc
     write/server_writer.cc
-    write/archived_state.cc
+    contents/archived_state.cc
     write/tenure.cc
   TESTS
     format/archive_files_test.cc
-    format/contents_test.cc
-    format/dating_test.cc
+    contents/contents_test.cc
+    contents/dating_test.cc
     format/lfs_copies_test.cc
     format/manifest_times_prop_test.cc
     format/manifest_times_test.cc
-    format/removals_test.cc
+    contents/removals_test.cc
     format/segment_chain_test.cc
     format/segment_test.cc
     format/server_records_test.cc
-    format/timelines_test.cc
+    contents/timelines_test.cc
     restore/rehearser_test.cc
     restore/restore_test.cc
     restore/revocations_test.cc

@@ -11,9 +11,9 @@
 #include <utility>
 #include <vector>
 
+#include "archive/contents/positions.h"
 #include "archive/format/words.h"
 #include "archive/restore/server_restore.h"
-#include "archive/write/positions.h"
 #include "env/thread.h"
 #include "env/wait.h"
 #include "exporter/archive_salvage.h"

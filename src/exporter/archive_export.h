@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "base/result.h"
 #include "cluster/node.h"
 #include "exporter/destination.h"

@@ -15,10 +15,10 @@
 #include <utility>
 #include <vector>
 
+#include "archive/contents/timelines.h"
 #include "archive/format/lfs_copies.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/segment_chain.h"
-#include "archive/format/timelines.h"
 #include "archive/restore/lfs_restore.h"
 #include "base/digest.h"
 #include "env/posix/mapped_file.h"

@@ -5,8 +5,8 @@
 
 #include <string>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "exporter/export_env.h"

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "access/records.h"
+#include "archive/contents/positions.h"
 #include "archive/format/words.h"
-#include "archive/write/positions.h"
 #include "cluster/meta/catalog.h"
 #include "git/repository_name.h"
 

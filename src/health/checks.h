@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "archive/format/trial_records.h"
+#include "archive/contents/trial_records.h"
 #include "cluster/common/condition.h"
 #include "cluster/common/descriptions.h"
 

@@ -21,9 +21,9 @@
 #include <utility>
 #include <vector>
 
+#include "archive/contents/archived_state.h"
 #include "archive/format/segment_chain.h"
 #include "archive/testing/archive_fixture.h"
-#include "archive/write/archived_state.h"
 #include "archive/write/expiry.h"
 #include "archive/write/renew.h"
 #include "archive/write/repository_writer.h"

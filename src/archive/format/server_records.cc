@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "access/records.h"
-#include "archive/format/purge_records.h"
 
 namespace quorate::archive {
 namespace {

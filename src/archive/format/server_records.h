@@ -27,6 +27,10 @@
 
 namespace quorate::archive {
 
+// The prefixes of the keys that contents/purge_records.h describes.
+inline constexpr std::string_view kPurgeListKeys = "purge-list/";
+inline constexpr std::string_view kCopyKeys = "copy-of/";
+
 inline constexpr std::int64_t kLatest = std::numeric_limits<std::int64_t>::max();
 inline constexpr std::string_view kRepositoryKeys = "repository/";
 // When its value changes, the leader of the meta partition writes a file with all keys.

@@ -5,8 +5,8 @@
 #include <set>
 #include <string>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "base/result.h"
 
 namespace quorate::archive {

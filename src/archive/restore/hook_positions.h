@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 #include "base/ids.h"
 
 namespace quorate::archive {

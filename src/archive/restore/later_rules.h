@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "archive/format/segment.h"
 #include "archive/restore/restore.h"
 #include "base/result.h"

@@ -6,8 +6,8 @@
 
 #include <memory>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "archive/format/lfs_copies.h"
 #include "archive/format/segment.h"
 #include "archive/restore/replay.h"

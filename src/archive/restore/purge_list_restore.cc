@@ -3,7 +3,7 @@
 #include <set>
 #include <vector>
 
-#include "archive/format/purge_records.h"
+#include "archive/contents/purge_records.h"
 #include "cluster/common/versions.h"
 #include "cluster/housekeeping/remember_purged.h"
 #include "txn/blocking.h"

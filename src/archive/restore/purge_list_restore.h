@@ -1,7 +1,7 @@
 // Gives a restored repository its purge list (txn/purge_list.h).
 #pragma once
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 #include "base/result.h"
 #include "cluster/common/repository.h"
 #include "cluster/metadata.h"

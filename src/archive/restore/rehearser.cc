@@ -7,10 +7,10 @@
 #include <string>
 #include <utility>
 
-#include "archive/write/archived_state.h"
-#include "archive/write/contest.h"
-#include "archive/write/identity.h"
-#include "archive/write/positions.h"
+#include "archive/contents/archived_state.h"
+#include "archive/contents/contest.h"
+#include "archive/contents/identity.h"
+#include "archive/contents/positions.h"
 #include "cluster/common/overdue_jobs.h"
 #include "cluster/common/replica_count.h"
 #include "txn/blocking.h"

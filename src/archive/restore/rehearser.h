@@ -15,10 +15,10 @@
 #include <stop_token>
 #include <vector>
 
+#include "archive/contents/contents.h"
+#include "archive/contents/trial_index.h"
+#include "archive/contents/trial_records.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
-#include "archive/format/trial_index.h"
-#include "archive/format/trial_records.h"
 #include "archive/restore/trial.h"
 #include "cluster/common/periodic_tasks.h"
 #include "cluster/metadata.h"

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 #include "archive/restore/revoked_rights.h"
 
 namespace quorate::archive {

@@ -13,9 +13,10 @@
 #include <string>
 #include <utility>
 
+#include "archive/contents/positions.h"
+#include "archive/contents/timelines.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/segment_chain.h"
-#include "archive/format/timelines.h"
 #include "archive/format/words.h"
 #include "archive/restore/later_rules.h"
 #include "archive/restore/lfs_restore.h"
@@ -23,7 +24,6 @@
 #include "archive/restore/purged_tips.h"
 #include "archive/restore/replay.h"
 #include "archive/storage/bucket.h"
-#include "archive/write/positions.h"
 #include "base/codes.h"
 #include "cluster/partition/partition.h"
 #include "cluster/scrubbing/replica_checks.h"

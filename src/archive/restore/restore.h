@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
-#include "archive/format/state_digest.h"
+#include "archive/restore/state_digest.h"
 #include "base/result.h"
 #include "cluster/membership.h"
 #include "cluster/node.h"

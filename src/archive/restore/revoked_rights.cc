@@ -11,7 +11,7 @@
 #include "access/ownership.h"
 #include "access/records.h"
 #include "access/rule_records.h"
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 #include "archive/restore/tightened_rules.h"
 
 namespace quorate::archive {

@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "archive/restore/repeated_moves.h"
 #include "archive/restore/restore.h"
 #include "base/result.h"

@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
+#include "archive/contents/positions.h"
 #include "archive/restore/check_files.h"
 #include "archive/restore/server_restore.h"
 #include "archive/storage/folder.h"
 #include "archive/write/archiver.h"
-#include "archive/write/positions.h"
 #include "base/testing/eventually.h"
 #include "cluster/testing/world.h"
 #include "env/posix/child.h"

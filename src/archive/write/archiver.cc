@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
-#include "archive/format/awaited.h"
-#include "archive/format/contents.h"
+#include "archive/contents/awaited.h"
+#include "archive/contents/contents.h"
 #include "archive/format/lfs_copies.h"
 #include "archive/write/expiry.h"
 #include "base/catch_exceptions.h"

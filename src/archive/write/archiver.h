@@ -25,13 +25,13 @@
 #include <string>
 #include <vector>
 
+#include "archive/contents/archived_state.h"
+#include "archive/contents/identity.h"
+#include "archive/contents/positions.h"
 #include "archive/format/archive_files.h"
 #include "archive/restore/trial.h"
-#include "archive/write/archived_state.h"
 #include "archive/write/expiry_job.h"
-#include "archive/write/identity.h"
 #include "archive/write/listed_partitions.h"
-#include "archive/write/positions.h"
 #include "archive/write/renew.h"
 #include "archive/write/server_writer.h"
 #include "archive/write/tenure.h"

@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
+#include "archive/contents/positions.h"
 #include "archive/testing/archive_fixture.h"
-#include "archive/write/positions.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/housekeeping/archive_wait.h"
 #include "env/testing/file_system_wrapper.h"

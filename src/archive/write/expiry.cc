@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/segment_chain.h"
 #include "archive/format/server_records.h"

@@ -6,10 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "archive/format/trial_records.h"
+#include "archive/contents/positions.h"
+#include "archive/contents/trial_records.h"
 #include "archive/format/words.h"
 #include "archive/write/expiry.h"
-#include "archive/write/positions.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/overdue_jobs.h"
 #include "cluster/meta/running_time.h"

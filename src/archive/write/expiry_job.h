@@ -13,9 +13,9 @@
 #include <string>
 #include <string_view>
 
+#include "archive/contents/identity.h"
 #include "archive/format/archive_files.h"
 #include "archive/restore/trial.h"
-#include "archive/write/identity.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/metadata.h"

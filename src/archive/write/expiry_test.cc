@@ -3,10 +3,10 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "archive/format/dating.h"
-#include "archive/format/inventory.h"
-#include "archive/format/trial_index.h"
-#include "archive/format/trial_records.h"
+#include "archive/contents/dating.h"
+#include "archive/contents/inventory.h"
+#include "archive/contents/trial_index.h"
+#include "archive/contents/trial_records.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
 #include "cluster/cluster_admin.h"

@@ -5,12 +5,12 @@
 #include <string>
 #include <string_view>
 
-#include "archive/format/dating.h"
+#include "archive/contents/archived_state.h"
+#include "archive/contents/dating.h"
+#include "archive/contents/pack_plan.h"
+#include "archive/contents/positions.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/segment_chain.h"
-#include "archive/write/archived_state.h"
-#include "archive/write/pack_plan.h"
-#include "archive/write/positions.h"
 #include "env/wait.h"
 #include "git/history/history_walk.h"
 #include "txn/blocking.h"

@@ -3,7 +3,7 @@
 #include <string_view>
 #include <vector>
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 #include "archive/format/server_records.h"
 
 namespace quorate::archive {

@@ -6,9 +6,9 @@
 #include <utility>
 #include <vector>
 
-#include "archive/format/awaited.h"
-#include "archive/format/dating.h"
-#include "archive/format/partition_keys.h"
+#include "archive/contents/awaited.h"
+#include "archive/contents/dating.h"
+#include "archive/contents/partition_keys.h"
 
 namespace quorate::archive {
 namespace {

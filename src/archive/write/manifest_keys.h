@@ -16,8 +16,8 @@
 #include <string>
 #include <string_view>
 
+#include "archive/contents/positions.h"
 #include "archive/format/server_records.h"
-#include "archive/write/positions.h"
 #include "base/result.h"
 #include "cluster/meta/key_watch.h"
 #include "cluster/metadata.h"

@@ -5,9 +5,9 @@
 #include <array>
 #include <filesystem>
 
-#include "archive/format/awaited.h"
-#include "archive/format/contents.h"
-#include "archive/format/trial_index.h"
+#include "archive/contents/awaited.h"
+#include "archive/contents/contents.h"
+#include "archive/contents/trial_index.h"
 #include "archive/storage/folder.h"
 #include "archive/write/listed_partitions.h"
 #include "archive/write/server_writer.h"

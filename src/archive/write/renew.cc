@@ -1,7 +1,7 @@
 #include "archive/write/renew.h"
 
-#include "archive/write/archived_state.h"
-#include "archive/write/positions.h"
+#include "archive/contents/archived_state.h"
+#include "archive/contents/positions.h"
 #include "archive/write/repository_writer.h"
 #include "txn/blocking.h"
 #include "txn/run_transaction.h"

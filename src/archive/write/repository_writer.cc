@@ -7,12 +7,12 @@
 #include <set>
 #include <string>
 
-#include "archive/format/removals.h"
+#include "archive/contents/pack_plan.h"
+#include "archive/contents/removals.h"
+#include "archive/contents/timelines.h"
 #include "archive/format/segment_chain.h"
-#include "archive/format/timelines.h"
 #include "archive/write/fork_sharing.h"
 #include "archive/write/lfs_writer.h"
-#include "archive/write/pack_plan.h"
 #include "base/digest.h"
 #include "txn/actors.h"
 #include "txn/changes.h"

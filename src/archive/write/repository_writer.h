@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
+#include "archive/contents/archived_state.h"
 #include "archive/format/archive_files.h"
 #include "archive/format/segment.h"
-#include "archive/write/archived_state.h"
 #include "base/result.h"
 #include "cluster/metadata.h"
 #include "cluster/repository_manager.h"

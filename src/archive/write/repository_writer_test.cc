@@ -9,8 +9,8 @@
 #include <filesystem>
 #include <string>
 
+#include "archive/contents/pack_plan.h"
 #include "archive/testing/archive_fixture.h"
-#include "archive/write/pack_plan.h"
 #include "git/pack/pack_reader.h"
 
 namespace quorate::archive {

@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <utility>
 
-#include "archive/format/dating.h"
+#include "archive/contents/dating.h"
 #include "archive/write/expiry.h"
 #include "base/bytes.h"
 #include "cluster/meta/running_time.h"

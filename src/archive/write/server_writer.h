@@ -20,10 +20,10 @@
 #include <optional>
 #include <string>
 
+#include "archive/contents/positions.h"
 #include "archive/format/server_records.h"
 #include "archive/write/clock_steps.h"
 #include "archive/write/manifest_keys.h"
-#include "archive/write/positions.h"
 #include "archive/write/tenure.h"
 #include "base/mutex.h"
 #include "base/result.h"

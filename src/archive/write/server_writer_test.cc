@@ -9,8 +9,8 @@
 #include <string>
 #include <utility>
 
+#include "archive/contents/identity.h"
 #include "archive/testing/archive_fixture.h"
-#include "archive/write/identity.h"
 #include "archive/write/listed_partitions.h"
 #include "archive/write/tenure.h"
 #include "txn/blocking.h"

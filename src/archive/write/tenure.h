@@ -17,11 +17,11 @@
 #include <utility>
 #include <vector>
 
+#include "archive/contents/contest.h"
+#include "archive/contents/identity.h"
+#include "archive/contents/positions.h"
 #include "archive/format/archive_files.h"
 #include "archive/format/server_records.h"
-#include "archive/write/contest.h"
-#include "archive/write/identity.h"
-#include "archive/write/positions.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/metadata.h"

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "archive/format/trial_index.h"
+#include "archive/contents/trial_index.h"
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "base/result.h"
 
 namespace quorate::server {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/format/inventory.h"
+#include "archive/contents/inventory.h"
 #include "archive/write/expiry.h"
 #include "cli/common/terminal.h"
 #include "env/posix/clock.h"

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 #include "base/result.h"
 #include "env/file_system.h"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "archive/format/trial_index.h"
+#include "archive/contents/trial_index.h"
 #include "base/mutex.h"
 #include "cluster/membership.h"
 #include "cluster/node.h"

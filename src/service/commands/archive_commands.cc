@@ -1,9 +1,9 @@
 #include "service/commands/archive_commands.h"
 
-#include "archive/format/trial_records.h"
+#include "archive/contents/identity.h"
+#include "archive/contents/positions.h"
+#include "archive/contents/trial_records.h"
 #include "archive/write/expiry.h"
-#include "archive/write/identity.h"
-#include "archive/write/positions.h"
 #include "archive/write/renew.h"
 #include "cluster/common/versions.h"
 #include "env/wall_clock.h"

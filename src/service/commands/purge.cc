@@ -9,7 +9,7 @@
 #include <set>
 #include <utility>
 
-#include "archive/format/purge_records.h"
+#include "archive/contents/purge_records.h"
 #include "archive/restore/restore.h"
 #include "cluster/housekeeping/remember_purged.h"
 #include "cluster/partition/released_lfs_files.h"

@@ -9,10 +9,10 @@
 #include <string_view>
 #include <utility>
 
-#include "archive/format/purge_records.h"
+#include "archive/contents/positions.h"
+#include "archive/contents/purge_records.h"
 #include "archive/format/words.h"
 #include "archive/restore/hook_positions.h"
-#include "archive/write/positions.h"
 #include "base/field_error.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/common/versions.h"

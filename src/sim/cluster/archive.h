@@ -12,8 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "env/posix/file_system.h"
 #include "sim/cluster/run_state.h"
 

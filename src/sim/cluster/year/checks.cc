@@ -10,10 +10,10 @@
 #include <optional>
 #include <utility>
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
+#include "archive/contents/trial_index.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/server_records.h"
-#include "archive/format/trial_index.h"
 #include "archive/restore/server_restore.h"
 #include "archive/storage/folder.h"
 #include "cluster/cluster_admin.h"

@@ -1,12 +1,12 @@
-#include "archive/format/awaited.h"
+#include "archive/contents/awaited.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "archive/write/archived_state.h"
-#include "archive/write/positions.h"
+#include "archive/contents/archived_state.h"
+#include "archive/contents/positions.h"
 #include "base/bytes.h"
 
 namespace quorate::archive {

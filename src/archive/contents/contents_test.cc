@@ -1,4 +1,4 @@
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

@@ -1,12 +1,12 @@
-#include "archive/write/identity.h"
+#include "archive/contents/identity.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <filesystem>
 
+#include "archive/contents/positions.h"
 #include "archive/format/words.h"
-#include "archive/write/positions.h"
 #include "txn/blocking.h"
 
 namespace quorate::archive {

@@ -1,4 +1,4 @@
-#include "archive/write/positions.h"
+#include "archive/contents/positions.h"
 
 #include <fmt/format.h>
 

@@ -12,13 +12,13 @@
 #include <string_view>
 #include <vector>
 
+#include "archive/contents/awaited.h"
+#include "archive/contents/contest.h"
+#include "archive/contents/dating.h"
+#include "archive/contents/positions.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/awaited.h"
-#include "archive/format/dating.h"
 #include "archive/format/segment.h"
 #include "archive/format/server_records.h"
-#include "archive/write/contest.h"
-#include "archive/write/positions.h"
 #include "base/digest.h"
 #include "base/result.h"
 #include "cluster/common/repository_identity.h"

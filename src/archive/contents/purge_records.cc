@@ -1,4 +1,4 @@
-#include "archive/format/purge_records.h"
+#include "archive/contents/purge_records.h"
 
 #include <fmt/format.h>
 
@@ -7,9 +7,9 @@
 #include <optional>
 #include <utility>
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
+#include "archive/contents/positions.h"
 #include "archive/format/words.h"
-#include "archive/write/positions.h"
 #include "cluster/common/versions.h"
 #include "cluster/meta/catalog.h"
 #include "txn/blocking.h"

@@ -1,10 +1,10 @@
-#include "archive/format/inventory.h"
+#include "archive/contents/inventory.h"
 
 #include <algorithm>
 #include <map>
 #include <tuple>
 
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 #include "archive/format/server_records.h"
 
 namespace quorate::archive {

@@ -1,4 +1,4 @@
-#include "archive/write/archived_state.h"
+#include "archive/contents/archived_state.h"
 
 #include <algorithm>
 #include <iterator>
@@ -6,10 +6,10 @@
 #include <tuple>
 #include <utility>
 
+#include "archive/contents/pack_plan.h"
 #include "archive/format/lfs_copies.h"
 #include "archive/format/manifest_times.h"
 #include "archive/format/segment_chain.h"
-#include "archive/write/pack_plan.h"
 #include "base/digest.h"
 #include "cluster/common/unsafe_options.h"
 

@@ -1,4 +1,4 @@
-#include "archive/write/contest.h"
+#include "archive/contents/contest.h"
 
 #include <fmt/format.h>
 

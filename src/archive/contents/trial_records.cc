@@ -1,12 +1,12 @@
-#include "archive/format/trial_records.h"
+#include "archive/contents/trial_records.h"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <array>
 
+#include "archive/contents/positions.h"
 #include "archive/format/words.h"
-#include "archive/write/positions.h"
 
 namespace quorate::archive {
 namespace {

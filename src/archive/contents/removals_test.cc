@@ -1,4 +1,4 @@
-#include "archive/format/removals.h"
+#include "archive/contents/removals.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

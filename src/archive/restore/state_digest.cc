@@ -1,4 +1,4 @@
-#include "archive/format/state_digest.h"
+#include "archive/restore/state_digest.h"
 
 #include <fmt/format.h>
 

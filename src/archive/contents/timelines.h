@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <vector>
 
+#include "archive/contents/archived_state.h"
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "archive/format/segment.h"
-#include "archive/write/archived_state.h"
 #include "base/result.h"
 #include "cluster/common/repository.h"
 

@@ -1,10 +1,10 @@
-#include "archive/format/trial_index.h"
+#include "archive/contents/trial_index.h"
 
 #include <algorithm>
 #include <iterator>
 #include <optional>
 
-#include "archive/format/partition_keys.h"
+#include "archive/contents/partition_keys.h"
 #include "archive/format/server_records.h"
 
 namespace quorate::archive {

@@ -1,4 +1,4 @@
-#include "archive/format/roster.h"
+#include "archive/contents/roster.h"
 
 #include <fmt/format.h>
 

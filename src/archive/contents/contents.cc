@@ -1,4 +1,4 @@
-#include "archive/format/contents.h"
+#include "archive/contents/contents.h"
 
 #include <fmt/chrono.h>
 #include <fmt/format.h>
@@ -9,11 +9,11 @@
 #include <utility>
 
 #include "access/records.h"
-#include "archive/format/partition_keys.h"
-#include "archive/format/purge_records.h"
+#include "archive/contents/partition_keys.h"
+#include "archive/contents/purge_records.h"
+#include "archive/contents/roster.h"
+#include "archive/contents/timelines.h"
 #include "archive/format/repository_files.h"
-#include "archive/format/roster.h"
-#include "archive/format/timelines.h"
 #include "cluster/meta/catalog.h"
 #include "git/object/lfs_pointer.h"
 

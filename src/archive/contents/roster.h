@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
-#include "archive/format/contents.h"
 #include "archive/format/server_records.h"
 #include "base/result.h"
 

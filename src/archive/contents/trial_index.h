@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "archive/format/trial_records.h"
+#include "archive/contents/trial_records.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/meta/key_watch.h"

@@ -1,12 +1,12 @@
-#include "archive/format/timelines.h"
+#include "archive/contents/timelines.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "archive/format/trial_records.h"
+#include "archive/contents/contest.h"
+#include "archive/contents/positions.h"
+#include "archive/contents/trial_records.h"
 #include "archive/testing/archive_fixture.h"
-#include "archive/write/contest.h"
-#include "archive/write/positions.h"
 #include "archive/write/renew.h"
 
 namespace quorate::archive {

@@ -1,4 +1,4 @@
-#include "archive/format/timelines.h"
+#include "archive/contents/timelines.h"
 
 #include <algorithm>
 #include <functional>

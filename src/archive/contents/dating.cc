@@ -1,4 +1,4 @@
-#include "archive/format/dating.h"
+#include "archive/contents/dating.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "archive/write/positions.h"
+#include "archive/contents/positions.h"
 #include "base/bytes.h"
 
 namespace quorate::archive {

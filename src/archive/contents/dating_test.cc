@@ -1,4 +1,4 @@
-#include "archive/format/dating.h"
+#include "archive/contents/dating.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

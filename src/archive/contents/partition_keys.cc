@@ -1,13 +1,13 @@
-#include "archive/format/partition_keys.h"
+#include "archive/contents/partition_keys.h"
 
 #include <cstdint>
 #include <string>
 
-#include "archive/format/awaited.h"
-#include "archive/format/purge_records.h"
+#include "archive/contents/awaited.h"
+#include "archive/contents/positions.h"
+#include "archive/contents/purge_records.h"
+#include "archive/contents/trial_records.h"
 #include "archive/format/server_records.h"
-#include "archive/format/trial_records.h"
-#include "archive/write/positions.h"
 #include "cluster/meta/catalog_record.h"
 
 namespace quorate::archive {

@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
+#include "archive/contents/positions.h"
 #include "archive/format/archive_files.h"
 #include "archive/format/server_records.h"
-#include "archive/write/positions.h"
 #include "base/result.h"
 
 namespace quorate::archive {

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "archive/format/server_records.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/metadata.h"
@@ -20,9 +21,6 @@
 #include "git/object/object_id.h"
 
 namespace quorate::archive {
-
-inline constexpr std::string_view kPurgeListKeys = "purge-list/";
-inline constexpr std::string_view kCopyKeys = "copy-of/";
 
 struct ArchivedRepository;
 

@@ -1,4 +1,4 @@
-#include "archive/write/pack_plan.h"
+#include "archive/contents/pack_plan.h"
 
 #include <algorithm>
 #include <map>

@@ -1,4 +1,4 @@
-#include "archive/format/removals.h"
+#include "archive/contents/removals.h"
 
 #include <fmt/format.h>
 
@@ -6,7 +6,7 @@
 #include <optional>
 #include <string_view>
 
-#include "archive/write/pack_plan.h"
+#include "archive/contents/pack_plan.h"
 #include "txn/transaction_records.h"
 
 namespace quorate::archive {

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "archive/contents/contest.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/segment.h"
-#include "archive/write/contest.h"
 #include "base/digest.h"
 #include "base/result.h"
 #include "cluster/common/repository.h"

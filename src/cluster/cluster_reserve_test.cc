@@ -86,7 +86,7 @@ TEST_F(ClusterReserveTest, PacksThatWereReplacedDuringACloneGoWhenTheReplicaClos
   const std::string data = nodes_[0]->options.data_directory;
   objects::ObjectStore::GitHold clone = repository->objects().PrepareForGit().value();
   ASSERT_TRUE(Push(*nodes_[0], "a", "first") && Push(*nodes_[0], "a", "second"));
-  ASSERT_TRUE(Eventually([&] { return repository->Repack({}).value().packs_joined == 2; }));
+  ASSERT_TRUE(Eventually([&] { return repository->Repack({}).value().packs_repacked == 2; }));
   ASSERT_EQ(ListPacks(data).size(), 3U);
 
   clone.reset();

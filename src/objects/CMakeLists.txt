@@ -76,11 +76,11 @@ quorate_module(objects
     internal/receive/warning_lines.h
     internal/repack/family_indexes.h
     internal/repack/graph_writer.h
-    internal/repack/join_entries.h
-    internal/repack/join_order.h
-    internal/repack/join_versions.h
-    internal/repack/merge_plan.h
-    internal/repack/pack_join.h
+    internal/repack/repack_entries.h
+    internal/repack/repack_order.h
+    internal/repack/repack_versions.h
+    internal/repack/repack_plan.h
+    internal/repack/copying_repack.h
     internal/repack/pack_layout.h
     internal/repack/share_packs.h
     internal/repack/repacker.h
@@ -170,18 +170,18 @@ quorate_module(objects
     internal/files/unsynced_packs.cc
     internal/repack/family_indexes.cc
     internal/repack/graph_writer.cc
-    internal/repack/join_entries.cc
-    internal/repack/join_order.cc
-    internal/repack/join_versions.cc
-    internal/repack/merge_plan.cc
-    internal/repack/pack_join.cc
+    internal/repack/repack_entries.cc
+    internal/repack/repack_order.cc
+    internal/repack/repack_versions.cc
+    internal/repack/repack_plan.cc
+    internal/repack/copying_repack.cc
     internal/repack/pack_layout.cc
     internal/repack/share_packs.cc
     internal/repack/repacker.cc
     internal/repack/repacker_dropped.cc
     internal/repack/repacker_family.cc
     internal/repack/repacker_indexes.cc
-    internal/repack/repacker_join.cc
+    internal/repack/repacker_write.cc
     internal/store/store_context.cc
     index_copy.cc
     inventory.cc
@@ -215,9 +215,9 @@ quorate_module(objects
     internal/receive/index_in_process_test.cc
     internal/repack/family_indexes_test.cc
     internal/repack/graph_writer_test.cc
-    internal/repack/join_order_test.cc
-    internal/repack/merge_plan_test.cc
-    internal/repack/pack_join_test.cc
+    internal/repack/repack_order_test.cc
+    internal/repack/repack_plan_test.cc
+    internal/repack/copying_repack_test.cc
     internal/store/store_context_test.cc
     lfs_store_test.cc
     lru_map_test.cc

@@ -8,7 +8,7 @@
 
 #include "env/posix/hard_link.h"
 #include "objects/internal/files/pack_files.h"
-#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/repack_plan.h"
 #include "objects/object_names.h"
 #include "objects/object_store.h"
 

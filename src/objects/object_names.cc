@@ -33,12 +33,12 @@ std::vector<std::string_view> Split(std::string_view names, std::size_t name_siz
 }
 
 std::string Join(const std::vector<std::string_view>& names, std::size_t name_size) {
-  std::string joined;
-  joined.reserve(names.size() * name_size);
+  std::string repacked;
+  repacked.reserve(names.size() * name_size);
   for (const std::string_view name : names) {
-    joined += name;
+    repacked += name;
   }
-  return joined;
+  return repacked;
 }
 
 std::size_t GroupOf(std::string_view name, std::uint8_t bits) {

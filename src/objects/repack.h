@@ -58,7 +58,7 @@ struct RepackRequest {
 
 struct RepackReport {
   std::uint64_t loose_packed = 0;  // Loose objects that moved into a pack.
-  std::uint64_t packs_joined = 0;
+  std::uint64_t packs_repacked = 0;
   std::uint64_t objects = 0;  // In the joint pack.
 };
 
@@ -70,7 +70,7 @@ struct StoreFigures {
   std::uint64_t objects = 0;        // In packs; one that is in two packs counts twice.
   std::uint64_t indexed = 0;        // Objects that the multi-pack index and the bitmap cover.
   std::uint64_t loose_objects = 0;  // The next repack moves them into a pack.
-  std::uint64_t joinable = 0;       // Packs that the next repack joins.
+  std::uint64_t repackable = 0;     // Packs that the next repack joins.
 };
 
 }  // namespace quorate::objects

@@ -84,7 +84,7 @@ class RepackTest : public ObjectStoreFixture {
 TEST_P(RepackTest, ManyPacksBecomeOneWithAnIndex) {
   Push(250);
   EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kSoon);
-  EXPECT_GE(Repack().packs_joined, 25U);
+  EXPECT_GE(Repack().packs_repacked, 25U);
 
   EXPECT_EQ(Packs(), 1U);
   EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kNone);
@@ -141,15 +141,15 @@ TEST_P(RepackTest, FilesStayWhileAGitProcessReadsThem) {
 TEST_P(RepackTest, PacksThatWaitForAReaderAreNotJoinedAgain) {
   Push(30);
   const ObjectStore::GitHold reader = store_->PrepareForGit().value();
-  EXPECT_GT(Repack().packs_joined, 1U);
+  EXPECT_GT(Repack().packs_repacked, 1U);
   EXPECT_EQ(store_->NeedsRepack().value(), RepackNeed::kNone);
-  EXPECT_EQ(Repack().packs_joined, 0U);
+  EXPECT_EQ(Repack().packs_repacked, 0U);
 }
 
 TEST_P(RepackTest, AForkGetsNoPackThatWaitsForAReader) {
   Push(30);
   const ObjectStore::GitHold reader = store_->PrepareForGit().value();
-  ASSERT_GT(Repack().packs_joined, 1U);
+  ASSERT_GT(Repack().packs_repacked, 1U);
   const auto fork =
       ObjectStore::Open(directory_.path() + "/2", GetParam(), files_, children_, random_, options_)
           .value();
@@ -163,7 +163,7 @@ TEST_P(RepackTest, AForkGetsNoPackThatWaitsForAReader) {
 TEST_P(RepackTest, ListedFilesOutlastAnEarlierReader) {
   Push(30);
   ObjectStore::GitHold reader = store_->PrepareForGit().value();
-  ASSERT_GT(Repack().packs_joined, 1U);
+  ASSERT_GT(Repack().packs_repacked, 1U);
   const ObjectStore::GitHold copy = store_->PrepareForGit().value();
   const std::vector<StoredFile> listed = store_->ListFiles().value();
 

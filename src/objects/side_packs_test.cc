@@ -76,25 +76,25 @@ TEST_P(SidePacksTest, ACopyCountsOnlyOnceItsNameIsDurable) {
 
 // A client pushed the same again, and the second entry waits for a majority.
 TEST_P(SidePacksTest, AnInstalledPackStaysForALaterEntryThatNamesIt) {
-  const auto join_all = [this](Lsn durable) {
+  const auto repack_all = [this](Lsn durable) {
     Install(Large(2, 100'000));
     ASSERT_TRUE(store_->Repack({.durable = durable, .everything = true}));
   };
   const PackRecord record = Install(Large(3, 100'000));
   EXPECT_TRUE(store_->KeepSidePack({digest_, Lsn{100}}));
-  join_all(Lsn{99});
+  repack_all(Lsn{99});
   ASSERT_TRUE(store_->Install(Lsn{100}, record, nullptr));
 
   store_->KeepFor({digest_, Lsn{101}});
-  join_all(Lsn{100});
+  repack_all(Lsn{100});
   ASSERT_TRUE(store_->Install(Lsn{101}, record, nullptr));
 
   Reopen();
   ASSERT_TRUE(store_->DropStagedExcept({{digest_, Lsn{102}}}));
-  join_all(Lsn{101});
+  repack_all(Lsn{101});
   EXPECT_TRUE(store_->Install(Lsn{102}, record, nullptr));
 
-  join_all(Lsn{102});
+  repack_all(Lsn{102});
   EXPECT_FALSE(store_->KeepSidePack({digest_, Lsn{103}}));
 }
 

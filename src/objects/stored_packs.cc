@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "objects/internal/files/pack_files.h"
-#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/repack_plan.h"
 
 namespace quorate::objects {
 
@@ -14,7 +14,7 @@ Result<bool> GainsByRepack(env::FileSystem& files, const std::string& root,
   const std::vector<internal::PackFile> packs = QUORATE_TRY(internal::ListPacks(files, folder));
   const internal::MultiPackIndex index = internal::ReadMultiPackIndex(files, folder);
   return internal::IsIndexDue(packs, index, options.indexed_objects_min) ||
-         internal::ChooseMergeBeside(packs, index).size() > 1;
+         internal::ChooseRepackBeside(packs, index).size() > 1;
 }
 
 Result<bool> MayEraseAlone(env::FileSystem& files, const std::string& root) {

@@ -52,7 +52,7 @@ void SegmentChain::Add(const SegmentName& segment) {
   *this = SegmentChain(std::move(chain_));
 }
 
-std::optional<std::size_t> SegmentChain::BeginOfJoint() const {
+std::optional<std::size_t> SegmentChain::BeginOfMerge() const {
   std::optional<std::size_t> begin;
   std::uint64_t sum = 0;
   std::uint64_t largest = 0;

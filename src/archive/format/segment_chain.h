@@ -30,7 +30,7 @@ class SegmentChain {
   std::size_t size() const { return chain_.size(); }
   const std::vector<SegmentName>& segments() const { return chain_; }
   // With which of segments() a joint one up to the end should begin; nothing: the chain is short.
-  std::optional<std::size_t> BeginOfJoint() const;
+  std::optional<std::size_t> BeginOfMerge() const;
 
  private:
   std::vector<SegmentName> chain_;

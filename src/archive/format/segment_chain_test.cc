@@ -57,7 +57,7 @@ TEST(SegmentChainTest, SmallPushesDoNotWriteALargeOneAgain) {
     for (std::uint64_t push = 0; push < 70; ++push) {
       chain.Add(Range(push, push + 1, push == large ? 8 << 20 : 300));
     }
-    EXPECT_EQ(chain.BeginOfJoint(), large + 1);
+    EXPECT_EQ(chain.BeginOfMerge(), large + 1);
   }
 }
 
@@ -87,7 +87,7 @@ TEST(SegmentChainTest, ManyPushesNeedFewSegments) {
     chain.Add(Range(push, push + 1));
     ++written;
     longest = std::max(longest, chain.size());
-    if (const auto begin = chain.BeginOfJoint()) {
+    if (const auto begin = chain.BeginOfMerge()) {
       const std::uint64_t after = chain.segments()[*begin].range.after.value;
       written += push + 1 - after;
       chain.Add(Range(after, push + 1));

@@ -117,7 +117,7 @@ Result<RepositoryWriter::Draft> RepositoryWriter::ReadDraft(Segment segment,
 Status RepositoryWriter::Join(const Tip& tip) const {
   const SegmentChain chain =
       QUORATE_TRY(ListChain(deps_.files, partition_, Storage::Sizes::kWanted));
-  const std::optional<std::size_t> begin = chain.BeginOfJoint();
+  const std::optional<std::size_t> begin = chain.BeginOfMerge();
   if (!begin || chain.segments()[*begin].timeline != tip.name.timeline ||
       chain.segments()[*begin].range.last >= tip.lsn()) {
     return Ok();

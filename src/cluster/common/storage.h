@@ -23,7 +23,7 @@ struct StorageDescription {
   objects::StoreFigures files{};
   objects::RepackNeed need = objects::RepackNeed::kNone;
   // When packs were last joined, since 1970-01-01 UTC. Nothing: never, or a crash lost the record.
-  std::optional<std::chrono::microseconds> last_joined{};
+  std::optional<std::chrono::microseconds> last_repacked{};
 };
 
 struct RepackOptions {

@@ -297,7 +297,7 @@ void Housekeeping::Repack(Partition& partition) {
   }
   const bool has_dropped = partition.objects().has_dropped();
   outcome_->repacked = true;
-  outcome_->idle = report->packs_joined + report->loose_packed == 0;
+  outcome_->idle = report->packs_repacked + report->loose_packed == 0;
   if (has_dropped) {
     const Result<objects::RepackNeed> need =
         CatchExceptions([&] { return partition.NeedsRepack(); });
@@ -309,7 +309,7 @@ void Housekeeping::Repack(Partition& partition) {
   if (!outcome_->idle) {
     runs_.Add();
     deps_.env.logger.Info("packs joined", {{"partition", partition.id().value},
-                                           {"packs", report->packs_joined},
+                                           {"packs", report->packs_repacked},
                                            {"objects", report->objects}});
   }
 }

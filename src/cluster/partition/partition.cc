@@ -410,12 +410,12 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
   }
   const objects::RepackReport report =
       QUORATE_TRY(RepackWithinSpace(*objects_, std::move(request), options_, stores_->reserve));
-  if (report.packs_joined > 0) {
+  if (report.packs_repacked > 0) {
     RecordJoined();
   }
   // A measurement during the repack may have counted packs twice.
   const bool counted_meanwhile = !was_counted && HasUsageCounter();
-  const bool resized = report.loose_packed > 0 || report.packs_joined > 0;
+  const bool resized = report.loose_packed > 0 || report.packs_repacked > 0;
   if (counted_meanwhile || correction_failed_ ||
       (transactions_->status().leading && (options.everything || resized || !was_counted))) {
     CorrectUsage();

@@ -10,7 +10,7 @@ namespace quorate::cluster {
 namespace {
 
 // In the partition's root: the time in microseconds since 1970, in decimal. Not synced.
-constexpr const char* kJoinedFile = "/joined";
+constexpr const char* kRepackedFile = "/joined";
 
 }  // namespace
 
@@ -27,7 +27,7 @@ std::optional<std::chrono::microseconds> ReadTime(env::FileSystem& files, const 
 Result<StorageDescription> Partition::DescribeStorage() {
   return StorageDescription{.files = QUORATE_TRY(objects_->Measure()),
                             .need = QUORATE_TRY(objects_->NeedsRepack()),
-                            .last_joined = ReadTime(env_.files, options_.root + kJoinedFile)};
+                            .last_repacked = ReadTime(env_.files, options_.root + kRepackedFile)};
 }
 
 // Without these files nothing is lost.
@@ -37,7 +37,7 @@ void Partition::RecordTime(const char* file) {
 }
 
 void Partition::RecordJoined() {
-  RecordTime(kJoinedFile);
+  RecordTime(kRepackedFile);
 }
 
 void Partition::RecordRepackTried() {

@@ -229,7 +229,7 @@ Result<Json> Repack(cluster::Maintenance& maintenance, cluster::Repository& repo
             "the reason. Repeat the command when that is solved",
             missed.front().value));
   }
-  return Json{{"packs_joined", report.packs_joined},
+  return Json{{"packs_joined", report.packs_repacked},
               {"objects", report.objects},
               {"loose_objects_packed", report.loose_packed},
               {"objects_removed", removed ? removed->objects : 0},
@@ -306,11 +306,11 @@ Json StorageJson(const cluster::StorageDescription& storage) {
                {"objects", files.objects + files.loose_objects},
                {"last_joined_unix_micros", nullptr},
                {"upkeep", NeedName(storage.need)},
-               {"packs_to_join", files.joinable},
+               {"packs_to_join", files.repackable},
                {"loose_objects", files.loose_objects},
                {"objects_not_indexed", unindexed}};
-  if (storage.last_joined) {
-    json["last_joined_unix_micros"] = storage.last_joined->count();
+  if (storage.last_repacked) {
+    json["last_joined_unix_micros"] = storage.last_repacked->count();
   }
   return json;
 }

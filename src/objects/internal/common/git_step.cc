@@ -72,11 +72,11 @@ Result<std::string> GitStep::Run(env::ChildLauncher& children, const GitPlace& p
 }
 
 std::string JoinLines(const std::vector<std::string>& lines) {
-  std::string joined;
+  std::string repacked;
   for (const std::string& line : lines) {
-    joined += line + "\n";
+    repacked += line + "\n";
   }
-  return joined;
+  return repacked;
 }
 
 }  // namespace quorate::objects::internal

@@ -13,7 +13,7 @@ Status ReachLayers::Update(const std::set<git::ObjectId>& tips, const ForkStart&
     return ids;
   };
   while (layers_.size() > kLayersMax) {
-    JoinSmallestLayers();
+    MergeSmallestLayers();
   }
   std::size_t reached = layers_.size();
   // Each repeat keeps fewer of the old layers. The new ones are always reached.
@@ -51,29 +51,29 @@ Status ReachLayers::AddLayer(Ids tips, const Walk& walk) {
 }
 
 // Joins two neighbours above the bottom layer.
-void ReachLayers::JoinSmallestLayers() {
+void ReachLayers::MergeSmallestLayers() {
   const auto size_at = [](auto at) { return at[0]->names.count() + at[1]->names.count(); };
   auto smallest = layers_.begin() + 1;
   for (auto at = smallest; at + 1 != layers_.end(); ++at) {
     smallest = size_at(at) < size_at(smallest) ? at : smallest;
   }
   const Layer& lower = *smallest[0];
-  Layer joint = *smallest[1];
-  const git::ObjectFormat format = joint.tips.front().format();
+  Layer repacked = *smallest[1];
+  const git::ObjectFormat format = repacked.tips.front().format();
   Ids ids;
-  for (const NameSet* const names : {&lower.names, &std::as_const(joint).names}) {
+  for (const NameSet* const names : {&lower.names, &std::as_const(repacked).names}) {
     for (std::size_t i = 0; i < names->count(); ++i) {
       ids.push_back(git::ObjectId::FromRaw(format, names->At(i)).value());
     }
   }
-  joint.names = SortedNamesOf(format, std::move(ids));
+  repacked.names = SortedNamesOf(format, std::move(ids));
   for (const git::ObjectId& tip : lower.tips) {
-    if (joint.linked_tips.erase(tip) == 0) {
-      joint.tips.push_back(tip);
+    if (repacked.linked_tips.erase(tip) == 0) {
+      repacked.tips.push_back(tip);
     }
   }
-  joint.linked_tips.insert(lower.linked_tips.begin(), lower.linked_tips.end());
-  *layers_.erase(smallest) = std::make_shared<const Layer>(std::move(joint));
+  repacked.linked_tips.insert(lower.linked_tips.begin(), lower.linked_tips.end());
+  *layers_.erase(smallest) = std::make_shared<const Layer>(std::move(repacked));
 }
 
 // Counts up to the lowest layer with a tip that is neither among `tips` nor linked from a higher layer. If there is none,

@@ -48,7 +48,7 @@ class ReachLayers {
   };
 
   Status AddLayer(Ids tips, const Walk& walk);
-  void JoinSmallestLayers();
+  void MergeSmallestLayers();
   std::size_t CountReached(std::set<git::ObjectId> tips) const;
 
   std::vector<std::shared_ptr<const Layer>> layers_;

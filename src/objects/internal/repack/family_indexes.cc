@@ -13,7 +13,7 @@
 #include "base/bytes.h"
 #include "env/posix/hard_link.h"
 #include "env/wait.h"
-#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/repack_plan.h"
 #include "objects/internal/store/store_context.h"
 #include "objects/object_names.h"
 

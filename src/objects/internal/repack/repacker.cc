@@ -12,7 +12,7 @@
 #include "git/pack/zlib.h"
 #include "objects/internal/common/pack_assembler.h"
 #include "objects/internal/common/pack_names.h"
-#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/repack_plan.h"
 #include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
@@ -39,16 +39,16 @@ Result<RepackNeed> Repacker::Need() {
   // So many new objects may have left the commit-graph far behind.
   constexpr std::uint64_t kUnreviewedObjectsMax = 2000;
   const std::vector<PackFile> packs = QUORATE_TRY(List());
-  const std::vector<PackFile> to_join = ChooseJoin(packs, packs, /*is_thrifty=*/true);
-  if (to_join.size() >= kManyPacks || AwaitsErasure() || HasLastNameOfSpared(packs) ||
+  const std::vector<PackFile> to_repack = ChoosePacks(packs, packs, /*is_thrifty=*/true);
+  if (to_repack.size() >= kManyPacks || AwaitsErasure() || HasLastNameOfSpared(packs) ||
       QUORATE_TRY(HasLooseObjects())) {
     return RepackNeed::kSoon;
   }
-  if (IsJoinDue(to_join, packs) || graph_.IsIncomplete() ||
+  if (IsRepackDue(to_repack, packs) || graph_.IsIncomplete() ||
       RenewsIndex(packs, /*is_thrifty=*/true)) {
     return RepackNeed::kWhenIdle;
   }
-  if (to_join.size() <= 1 && !RenewsIndex(packs, /*is_thrifty=*/false)) {
+  if (to_repack.size() <= 1 && !RenewsIndex(packs, /*is_thrifty=*/false)) {
     return RepackNeed::kNone;
   }
   const MultiPackIndex index = ReadMultiPackIndex(context_.files, context_.packs());
@@ -65,16 +65,17 @@ bool Repacker::RenewsIndex(const std::vector<PackFile>& packs, bool is_thrifty) 
                     : IsIndexDue(packs, index, objects_min);
 }
 
-std::vector<PackFile> Repacker::ChooseJoin(const std::vector<PackFile>& all,
-                                           std::vector<PackFile> removable, bool is_thrifty) const {
+std::vector<PackFile> Repacker::ChoosePacks(const std::vector<PackFile>& all,
+                                            std::vector<PackFile> removable,
+                                            bool is_thrifty) const {
   if (const std::optional<PackFile> kept = FindWorthLinking(all);
       kept && context_.owner.has_absent_relative()) {
     std::erase_if(removable, [&kept](const PackFile& pack) { return pack.name == kept->name; });
   }
   return RenewsIndex(all, is_thrifty)
-             ? ChooseMerge(std::move(removable))
-             : ChooseMergeBeside(std::move(removable),
-                                 ReadMultiPackIndex(context_.files, context_.packs()));
+             ? ChooseRepack(std::move(removable))
+             : ChooseRepackBeside(std::move(removable),
+                                  ReadMultiPackIndex(context_.files, context_.packs()));
 }
 
 bool Repacker::AwaitsErasure() {
@@ -140,33 +141,33 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   context_.pack_table.EraseNamedByLog(packs, request.durable);
   const Lsn newest_drop = context_.dropped.newest();
   const std::vector<PackFile> with_dropped = QUORATE_TRY(FindDropped(packs, request));
-  std::string joint;
+  std::string repacked;
   if (auto replaced = QUORATE_TRY(ReplaceInFamily(with_dropped, request)); !replaced.empty()) {
     packs = std::move(replaced);  // The next run takes the others.
-    report.packs_joined = packs.size();
+    report.packs_repacked = packs.size();
     report.objects = TotalObjects(packs);
   } else {
-    joint = QUORATE_TRY(JoinChosen(with_dropped, request, packs, report));
+    repacked = QUORATE_TRY(RepackChosen(with_dropped, request, packs, report));
   }
   QUORATE_TRY(WriteIndexes(packs, request));
   QUORATE_TRY(graph_.Update(request, !with_dropped.empty()));
   QUORATE_TRY(context_.pack_table.Retire(packs));
   QUORATE_TRY(context_.pack_table.RemoveRetired());
   QUORATE_TRY(ForgetDropped(newest_drop, request));
-  QUORATE_TRY(request.everything ? RenewDeltas(joint, request) : Ok());
+  QUORATE_TRY(request.everything ? RenewDeltas(repacked, request) : Ok());
   QUORATE_TRY(graph_.CompleteFilters(request));
   reviewed_objects_ = TotalObjects(QUORATE_TRY(List()));
   return report;
 }
 
 // Joins some of the removable `packs`, and leaves there those that it has replaced. Returns the name of the joint pack.
-Result<std::string> Repacker::JoinChosen(const std::vector<PackFile>& with_dropped,
-                                         const RepackRequest& request, std::vector<PackFile>& packs,
-                                         RepackReport& report) {
+Result<std::string> Repacker::RepackChosen(const std::vector<PackFile>& with_dropped,
+                                           const RepackRequest& request,
+                                           std::vector<PackFile>& packs, RepackReport& report) {
   const bool without_dropped = !with_dropped.empty();
   if (!request.everything) {
     const std::vector<PackFile> all = QUORATE_TRY(List());
-    packs = without_dropped ? with_dropped : ChooseJoin(all, packs, request.is_thrifty);
+    packs = without_dropped ? with_dropped : ChoosePacks(all, packs, request.is_thrifty);
     // The erasure waits for the log. A join that failed for space would put off the next run.
     if (!without_dropped && CountBytes(packs) > request.bytes_max && AwaitsErasure()) {
       packs.clear();
@@ -174,7 +175,7 @@ Result<std::string> Repacker::JoinChosen(const std::vector<PackFile>& with_dropp
   } else if (!request.unshares) {
     packs = UnionOfPacks(WithoutShared(std::move(packs)), with_dropped);
   }
-  std::string joint = packs.empty() ? "" : packs.front().name;
+  std::string repacked = packs.empty() ? "" : packs.front().name;
   if (!packs.empty() && (packs.size() > 1 || without_dropped || NewestEntryOf(packs.front().name) ||
                          (request.everything && request.unshares && packs.front().is_shared))) {
     if (CountBytes(packs) > request.bytes_max && without_dropped) {
@@ -185,17 +186,17 @@ Result<std::string> Repacker::JoinChosen(const std::vector<PackFile>& with_dropp
                        " MiB, and the disk has " + std::to_string(request.bytes_max >> 20) +
                        " to spare");
     }
-    report.packs_joined = packs.size();
+    report.packs_repacked = packs.size();
     report.objects = TotalObjects(packs);
     request.on_step("joining " + std::to_string(packs.size()) + " packs with " +
                     std::to_string(report.objects) + " objects");
-    joint = QUORATE_TRY(
-        Join(packs, request, without_dropped ? JoinFor::kDropping : JoinFor::kFewerPacks));
-    std::erase_if(packs, [&joint](const PackFile& pack) { return pack.name == joint; });
+    repacked = QUORATE_TRY(RepackPacks(
+        packs, request, without_dropped ? RepackFor::kDropping : RepackFor::kFewerPacks));
+    std::erase_if(packs, [&repacked](const PackFile& pack) { return pack.name == repacked; });
   } else {
     packs.clear();
   }
-  return joint;
+  return repacked;
 }
 
 // Of a run that was killed. Nothing else writes into these directories under such names.
@@ -313,8 +314,8 @@ Result<StoreFigures> Repacker::Measure() {
   const std::vector<PackFile> packs = QUORATE_TRY(List());
   figures.packs = packs.size();
   figures.objects = TotalObjects(packs);
-  const std::size_t to_join = ChooseJoin(packs, packs, /*is_thrifty=*/false).size();
-  figures.joinable = to_join > 1 ? to_join : 0;
+  const std::size_t to_repack = ChoosePacks(packs, packs, /*is_thrifty=*/false).size();
+  figures.repackable = to_repack > 1 ? to_repack : 0;
   figures.indexed = ReadMultiPackIndex(context_.files, context_.packs()).objects;
   figures.loose_objects =
       QUORATE_TRY(context_.loose.List(std::numeric_limits<std::size_t>::max())).size();

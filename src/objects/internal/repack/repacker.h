@@ -48,33 +48,34 @@ class Repacker {
 
  private:
   Result<RepackReport> RunSteps(const RepackRequest& request);
-  Result<std::string> JoinChosen(const std::vector<PackFile>& with_dropped,
-                                 const RepackRequest& request, std::vector<PackFile>& packs,
-                                 RepackReport& report);
+  Result<std::string> RepackChosen(const std::vector<PackFile>& with_dropped,
+                                   const RepackRequest& request, std::vector<PackFile>& packs,
+                                   RepackReport& report);
   bool RenewsIndex(const std::vector<PackFile>& packs, bool is_thrifty) const;
-  std::vector<PackFile> ChooseJoin(const std::vector<PackFile>& all,
-                                   std::vector<PackFile> removable, bool is_thrifty) const;
+  std::vector<PackFile> ChoosePacks(const std::vector<PackFile>& all,
+                                    std::vector<PackFile> removable, bool is_thrifty) const;
   bool AwaitsErasure();
   bool HasLastNameOfSpared(const std::vector<PackFile>& packs);
   Result<bool> HasLooseObjects();
   std::string ScratchPath(std::string_view suffix) const;
   Result<std::uint64_t> PackLooseObjects(const RepackRequest& request);
   Result<std::uint64_t> PackOneBatch(const std::vector<git::ObjectId>& ids);
-  enum class JoinFor : std::uint8_t { kFewerPacks, kDropping, kNewDeltas };
-  Result<std::string> Join(const std::vector<PackFile>& packs, const RepackRequest& request,
-                           JoinFor purpose);
+  enum class RepackFor : std::uint8_t { kFewerPacks, kDropping, kNewDeltas };
+  Result<std::string> RepackPacks(const std::vector<PackFile>& packs, const RepackRequest& request,
+                                  RepackFor purpose);
   Result<std::string> VerifyIndexOf(const PackFile& pack);
-  Result<std::string> PublishJoined(const std::string& checksum,
-                                    const std::vector<std::string>& old,
-                                    const std::string& omitted);
+  Result<std::string> PublishRepacked(const std::string& checksum,
+                                      const std::vector<std::string>& old,
+                                      const std::string& omitted);
   Result<std::vector<PackFile>> ReplaceInFamily(const std::vector<PackFile>& with_dropped,
                                                 const RepackRequest& request);
   Result<std::string> LinkFromRelatives(const std::string& index, const std::string& erased,
                                         const RepackRequest& request);
-  Result<std::string> JoinWithout(const std::vector<PackFile>& packs, const std::string& omitted,
-                                  const RepackRequest& request);
-  Result<std::optional<std::string>> JoinWithSearch(const std::vector<PackFile>& packs,
-                                                    const RepackRequest& request, JoinFor purpose);
+  Result<std::string> RepackWithout(const std::vector<PackFile>& packs, const std::string& omitted,
+                                    const RepackRequest& request);
+  Result<std::optional<std::string>> RepackWithSearch(const std::vector<PackFile>& packs,
+                                                      const RepackRequest& request,
+                                                      RepackFor purpose);
   Status RenewDeltas(const std::string& name, const RepackRequest& request);
   Result<std::string> WritePack(const std::string& objects, const std::vector<std::string>& options,
                                 const std::string& input, const RepackRequest& request);

@@ -12,8 +12,8 @@
 
 #include "env/posix/mapped_file.h"
 #include "git/pack/pack_index.h"
-#include "objects/internal/repack/merge_plan.h"
 #include "objects/internal/repack/pack_layout.h"
+#include "objects/internal/repack/repack_plan.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store/store_context.h"
 

@@ -12,7 +12,7 @@
 
 #include "env/wait.h"
 #include "objects/family_files.h"
-#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/repack_plan.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store/store_context.h"
 #include "objects/object_names.h"
@@ -50,8 +50,8 @@ Result<std::vector<PackFile>> Repacker::ReplaceInFamily(const std::vector<PackFi
       room -= need;
       request.on_step(fmt::format("writing a shared pack again with {} of its {} objects",
                                   rest.size() / git::RawSize(format), pack.objects));
-      const std::string written = QUORATE_TRY(JoinWithout({pack}, omitted, request));
-      QUORATE_TRY(PublishJoined(written, {index}, omitted));
+      const std::string written = QUORATE_TRY(RepackWithout({pack}, omitted, request));
+      QUORATE_TRY(PublishRepacked(written, {index}, omitted));
     }
     replaced.push_back(pack);
   }

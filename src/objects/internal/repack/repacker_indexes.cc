@@ -6,7 +6,7 @@
 #include "objects/internal/common/git_step.h"
 #include "objects/internal/common/pack_names.h"
 #include "objects/internal/repack/family_indexes.h"
-#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/repack_plan.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store/store_context.h"
 

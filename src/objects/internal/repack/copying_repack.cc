@@ -1,4 +1,4 @@
-#include "objects/internal/repack/pack_join.h"
+#include "objects/internal/repack/copying_repack.h"
 
 #include <algorithm>
 #include <utility>
@@ -7,9 +7,9 @@
 #include "git/pack/pack_indexing.h"
 #include "objects/internal/common/pack_names.h"
 #include "objects/internal/fetch/pack_stream.h"
-#include "objects/internal/repack/join_entries.h"
-#include "objects/internal/repack/join_order.h"
-#include "objects/internal/repack/join_versions.h"
+#include "objects/internal/repack/repack_entries.h"
+#include "objects/internal/repack/repack_order.h"
+#include "objects/internal/repack/repack_versions.h"
 #include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
@@ -40,8 +40,8 @@ class AllPacked final : public FetchSource {
   StoreContext& context_;
 };
 
-std::vector<JoinNode> NodesOf(const JoinEntries& entries) {
-  std::vector<JoinNode> nodes(entries.forms.size());
+std::vector<RepackNode> NodesOf(const RepackEntries& entries) {
+  std::vector<RepackNode> nodes(entries.forms.size());
   for (Item item = 0; item < nodes.size(); ++item) {
     nodes[item] = {.type = entries.items.TypeOf(item),
                    .has_whole = entries.also_whole.contains(item)};
@@ -53,9 +53,9 @@ std::vector<JoinNode> NodesOf(const JoinEntries& entries) {
 }
 
 // Nothing: it would have to unpack a huge object.
-Result<std::optional<PackPlan>> PlanJoin(FetchSource& source, JoinEntries& entries) {
+Result<std::optional<PackPlan>> PlanRepack(FetchSource& source, RepackEntries& entries) {
   PackPlan plan;
-  plan.steps = OrderJoin(NodesOf(entries));
+  plan.steps = OrderRepack(NodesOf(entries));
   plan.stored = std::move(entries.forms);
   for (PackPlan::Step& step : plan.steps) {
     if (step.way == PackPlan::Way::kCopy) {
@@ -104,9 +104,10 @@ Result<std::string> WriteStream(StoreContext& context, PackStream& stream,
 
 }  // namespace
 
-Result<std::optional<std::string>> JoinByCopying(StoreContext& context, std::vector<PackFile> packs,
-                                                 const RepackRequest& request,
-                                                 const std::string& scratch) {
+Result<std::optional<std::string>> RepackByCopying(StoreContext& context,
+                                                   std::vector<PackFile> packs,
+                                                   const RepackRequest& request,
+                                                   const std::string& scratch) {
   constexpr std::uint64_t kObjectsMax = 150'000;  // Each takes about 400 bytes of memory.
   if (TotalObjects(packs) > kObjectsMax) {
     return std::optional<std::string>();
@@ -116,10 +117,10 @@ Result<std::optional<std::string>> JoinByCopying(StoreContext& context, std::vec
     return std::pair(NewestEntryOf(pack.name).value_or(Lsn{}), ~pack.objects);
   });
   AllPacked source(context);
-  JoinEntries entries =
-      QUORATE_TRY(context.damage.Reported(JoinEntries::Read(context, packs, request.cancelled)));
+  RepackEntries entries =
+      QUORATE_TRY(context.damage.Reported(RepackEntries::Read(context, packs, request.cancelled)));
   QUORATE_TRY(AddVersionDeltas(context, source, entries, request.cancelled));
-  std::optional<PackPlan> plan = QUORATE_TRY(context.damage.Reported(PlanJoin(source, entries)));
+  std::optional<PackPlan> plan = QUORATE_TRY(context.damage.Reported(PlanRepack(source, entries)));
   if (!plan) {
     return std::optional<std::string>();
   }

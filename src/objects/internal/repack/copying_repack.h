@@ -19,8 +19,9 @@ struct StoreContext;
 // Writes SCRATCH-CHECKSUM.pack and .idx, and returns the checksum in hexadecimal. Returns nothing if the join would need
 // too much memory, so that Git must do it. REQUIRES: the checksums of the indexes were verified.
 // kCorruption, which it reports; kCancelled; kResourceExhausted: the disk has no room.
-Result<std::optional<std::string>> JoinByCopying(StoreContext& context, std::vector<PackFile> packs,
-                                                 const RepackRequest& request,
-                                                 const std::string& scratch);
+Result<std::optional<std::string>> RepackByCopying(StoreContext& context,
+                                                   std::vector<PackFile> packs,
+                                                   const RepackRequest& request,
+                                                   const std::string& scratch);
 
 }  // namespace quorate::objects::internal

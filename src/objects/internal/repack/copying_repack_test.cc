@@ -1,5 +1,5 @@
 // The join without a process, through ObjectStore::Repack(). Git judges each result.
-#include "objects/internal/repack/pack_join.h"
+#include "objects/internal/repack/copying_repack.h"
 
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "objects/internal/repack/join_order.h"
+#include "objects/internal/repack/repack_order.h"
 #include "objects/query_source.h"
 #include "objects/testing/object_store_fixture.h"
 
@@ -26,11 +26,11 @@ class CountingLauncher final : public env::ChildLauncher {
   env::PosixChildLauncher real_;
 };
 
-class PackJoinTest : public ObjectStoreFixture {
+class CopyingRepackTest : public ObjectStoreFixture {
  protected:
   static constexpr std::size_t kFileBytes = 20'000;
 
-  PackJoinTest() {
+  CopyingRepackTest() {
     options_.indexed_objects_min = 100'000;
     owner_.on_damage = [this](const Error&) { ++reports_; };
     std::ranges::generate(text_, [this] { return static_cast<char>(prng_.Next()); });
@@ -67,7 +67,7 @@ class PackJoinTest : public ObjectStoreFixture {
     EXPECT_TRUE(store_->Repack({.durable = newest_, .everything = true}));
     return blob;
   }
-  Result<RepackReport> Join() { return store_->Repack({.durable = newest_, .tips = tips_}); }
+  Result<RepackReport> RepackPacks() { return store_->Repack({.durable = newest_, .tips = tips_}); }
   std::size_t LongestChain() {
     std::size_t longest = 0;
     for (const git::ObjectId& blob : blobs_) {
@@ -95,23 +95,23 @@ class PackJoinTest : public ObjectStoreFixture {
   int reports_ = 0;
 };
 
-TEST_P(PackJoinTest, VersionsBecomeShortChainsWithoutAProcessWhateverTheClientSends) {
+TEST_P(CopyingRepackTest, VersionsBecomeShortChainsWithoutAProcessWhateverTheClientSends) {
   for (const std::uint32_t unpacked_max : {100U, 1U}) {
     options_.unpack_objects_max = unpacked_max;  // With 1, each push stays a pack.
     Open();
     for (int i = 0; i < 120; ++i) {
       Push(text_ + "more", /*is_thin=*/i % 40 < 20);
-      ASSERT_TRUE(i % 3 != 2 || Join());
+      ASSERT_TRUE(i % 3 != 2 || RepackPacks());
     }
   }
 
   EXPECT_EQ(launcher_.launched, 0);
-  EXPECT_LE(LongestChain(), internal::kJoinDepthMax);
+  EXPECT_LE(LongestChain(), internal::kRepackDepthMax);
   EXPECT_LT(store_->Measure().value().bytes, 12 * kFileBytes);
   ExpectSound(tips_);
 }
 
-TEST_P(PackJoinTest, DeltasOfTwoPacksOnEachOtherFormNoCycle) {
+TEST_P(CopyingRepackTest, DeltasOfTwoPacksOnEachOtherFormNoCycle) {
   options_.unpack_objects_max = 1;
   Open();
   const std::string first = text_;
@@ -119,12 +119,12 @@ TEST_P(PackJoinTest, DeltasOfTwoPacksOnEachOtherFormNoCycle) {
     Push(text, /*is_thin=*/true);
   }
 
-  EXPECT_EQ(Join().value().packs_joined, 5U);
+  EXPECT_EQ(RepackPacks().value().packs_repacked, 5U);
   EXPECT_LT(store_->Measure().value().bytes, kFileBytes * 3 / 2);
   ExpectSound(tips_);
 }
 
-TEST_P(PackJoinTest, AFlippedBitIsReportedAndNeverCopied) {
+TEST_P(CopyingRepackTest, AFlippedBitIsReportedAndNeverCopied) {
   for (int i = 0; i < 3; ++i) {
     Push(text_.substr(0, 300) + std::to_string(i), /*is_thin=*/false);
     ASSERT_TRUE(store_->Flush());
@@ -137,13 +137,13 @@ TEST_P(PackJoinTest, AFlippedBitIsReportedAndNeverCopied) {
     ASSERT_TRUE(files_.WriteFile(before[1], damaged));
     Open();
 
-    ASSERT_FALSE(Join()) << at;
+    ASSERT_FALSE(RepackPacks()) << at;
     EXPECT_GT(std::exchange(reports_, 0), 0) << at;
     ASSERT_EQ(PackPaths(), before) << at;
   }
 }
 
-TEST_P(PackJoinTest, DamageInAnotherPackIsReportedAndCostsOnlyTheDelta) {
+TEST_P(CopyingRepackTest, DamageInAnotherPackIsReportedAndCostsOnlyTheDelta) {
   const git::ObjectId first = PushIntoOldPack(text_);
   Push(text_ + "more", /*is_thin=*/false);
   const std::string path = PackPaths().front();
@@ -158,28 +158,28 @@ TEST_P(PackJoinTest, DamageInAnotherPackIsReportedAndCostsOnlyTheDelta) {
   EXPECT_TRUE(Has(first));
 }
 
-TEST_P(PackJoinTest, NoBaseIsCopiedThatIsLargerThanWhatItSaves) {
+TEST_P(CopyingRepackTest, NoBaseIsCopiedThatIsLargerThanWhatItSaves) {
   PushIntoOldPack(text_);
   const std::uint64_t before = store_->Measure().value().bytes;
   Push(text_.substr(0, 500), /*is_thin=*/false);
 
-  ASSERT_TRUE(Join());
+  ASSERT_TRUE(RepackPacks());
   EXPECT_LT(store_->Measure().value().bytes, before + kFileBytes / 4);
 }
 
-TEST_P(PackJoinTest, AVersionThatIsTooLargeToUnpackIsNoBase) {
+TEST_P(CopyingRepackTest, AVersionThatIsTooLargeToUnpackIsNoBase) {
   constexpr std::size_t kMiB = 1 << 20;
   Push(text_ + std::string(15 * kMiB, 'a'), /*is_thin=*/false);
   PushIntoOldPack(text_ + std::string(2 * kMiB, 'b'), /*is_thin=*/true);
   Push(text_.substr(0, 14 * kMiB), /*is_thin=*/false);
   Push("other", /*is_thin=*/false);
 
-  EXPECT_GT(Join().value().packs_joined, 0U);
+  EXPECT_GT(RepackPacks().value().packs_repacked, 0U);
   ExpectSound(tips_);
 }
 
 // As in a push of many commits from a packed clone, the older version is a delta on the newer one.
-TEST_P(PackJoinTest, TheLastVersionOfAPushBecomesADeltaOnTheFirstOfTheNext) {
+TEST_P(CopyingRepackTest, TheLastVersionOfAPushBecomesADeltaOnTheFirstOfTheNext) {
   options_.unpack_objects_max = 1;
   Open();
   Push(text_, /*is_thin=*/false);
@@ -192,12 +192,12 @@ TEST_P(PackJoinTest, TheLastVersionOfAPushBecomesADeltaOnTheFirstOfTheNext) {
   }
   Install(pack.Finish());
 
-  EXPECT_EQ(Join().value().packs_joined, 2U);
+  EXPECT_EQ(RepackPacks().value().packs_repacked, 2U);
   EXPECT_LT(store_->Measure().value().bytes, kFileBytes * 3 / 2);
   ExpectSound(tips_);
 }
 
-TEST_P(PackJoinTest, ARemovedVersionDoesNotReturnAsABase) {
+TEST_P(CopyingRepackTest, ARemovedVersionDoesNotReturnAsABase) {
   const git::ObjectId secret = PushIntoOldPack(text_ + "secret");
   const Lsn before_drop = newest_;
   const git::ObjectId kept = Push(text_.substr(0, kFileBytes), /*is_thin=*/false);
@@ -212,10 +212,10 @@ TEST_P(PackJoinTest, ARemovedVersionDoesNotReturnAsABase) {
   EXPECT_TRUE(Has(kept));
 }
 
-TEST_P(PackJoinTest, AVersionOutlastsTheRemovalOfItsBase) {
+TEST_P(CopyingRepackTest, AVersionOutlastsTheRemovalOfItsBase) {
   const git::ObjectId secret = PushIntoOldPack(text_ + "secret");
   const git::ObjectId kept = Push(text_.substr(0, kFileBytes), /*is_thin=*/false);
-  ASSERT_TRUE(Join());
+  ASSERT_TRUE(RepackPacks());
   ASSERT_EQ(store_->NewQuerySource()->FindHead(kept).value().value().deltas, 1U);
   newest_ = newest_.Next();
   ASSERT_TRUE(store_->Drop(newest_, secret.raw()) && store_->Repack({.durable = newest_}));
@@ -231,7 +231,7 @@ TEST_P(PackJoinTest, AVersionOutlastsTheRemovalOfItsBase) {
             text_);
 }
 
-TEST_P(PackJoinTest, ALoneSmallPushIsArchivedWithoutAProcessAndNeedsNoRepack) {
+TEST_P(CopyingRepackTest, ALoneSmallPushIsArchivedWithoutAProcessAndNeedsNoRepack) {
   PushIntoOldPack(text_);
   const std::vector<git::ObjectId> archived = tips_;
   launcher_.launched = 0;
@@ -252,11 +252,11 @@ TEST_P(PackJoinTest, ALoneSmallPushIsArchivedWithoutAProcessAndNeedsNoRepack) {
   EXPECT_EQ(Refusal(pack), "none");
 }
 
-TEST_P(PackJoinTest, ClonesDecideWhenTheIndexIsRenewed) {
+TEST_P(CopyingRepackTest, ClonesDecideWhenTheIndexIsRenewed) {
   options_.indexed_objects_min = 1;
   Open();
   Install(Large(1000, 200));
-  ASSERT_TRUE(Join());
+  ASSERT_TRUE(RepackPacks());
   const std::uint64_t indexed = store_->Measure().value().indexed;
   Install(Large(200, 300));
   const auto indexed_after_run = [this] {
@@ -273,7 +273,7 @@ TEST_P(PackJoinTest, ClonesDecideWhenTheIndexIsRenewed) {
   EXPECT_GT(indexed_after_run(), indexed);
 }
 
-INSTANTIATE_TEST_SUITE_P(Formats, PackJoinTest, kBothFormats, NameOfFormat);
+INSTANTIATE_TEST_SUITE_P(Formats, CopyingRepackTest, kBothFormats, NameOfFormat);
 
 }  // namespace
 }  // namespace quorate::objects

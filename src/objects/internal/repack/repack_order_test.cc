@@ -1,4 +1,4 @@
-#include "objects/internal/repack/join_order.h"
+#include "objects/internal/repack/repack_order.h"
 
 #include <gtest/gtest.h>
 
@@ -11,17 +11,17 @@ namespace {
 
 using Way = PackPlan::Way;
 
-std::vector<JoinNode> ChainOf(Item deltas) {
-  std::vector<JoinNode> nodes(deltas + 1);
+std::vector<RepackNode> ChainOf(Item deltas) {
+  std::vector<RepackNode> nodes(deltas + 1);
   for (Item item = 1; item <= deltas; ++item) {
     nodes[item].base = item - 1;
   }
   return nodes;
 }
 
-std::vector<Item> CutsIn(const std::vector<JoinNode>& nodes) {
+std::vector<Item> CutsIn(const std::vector<RepackNode>& nodes) {
   std::vector<Item> cuts;
-  for (const PackPlan::Step& step : OrderJoin(nodes)) {
+  for (const PackPlan::Step& step : OrderRepack(nodes)) {
     if (step.way != Way::kCopy) {
       cuts.push_back(step.item);
     }
@@ -29,9 +29,9 @@ std::vector<Item> CutsIn(const std::vector<JoinNode>& nodes) {
   return cuts;
 }
 
-TEST(JoinOrderTest, CutsOnlyWhatItMustAndWhereThatIsFree) {
-  EXPECT_EQ(CutsIn(ChainOf(kJoinDepthMax)), std::vector<Item>());
-  std::vector<JoinNode> nodes = ChainOf(60);
+TEST(RepackOrderTest, CutsOnlyWhatItMustAndWhereThatIsFree) {
+  EXPECT_EQ(CutsIn(ChainOf(kRepackDepthMax)), std::vector<Item>());
+  std::vector<RepackNode> nodes = ChainOf(60);
   EXPECT_EQ(CutsIn(nodes), std::vector<Item>{51});
   nodes[30].has_whole = true;
   EXPECT_EQ(CutsIn(nodes), std::vector<Item>{30});
@@ -40,22 +40,22 @@ TEST(JoinOrderTest, CutsOnlyWhatItMustAndWhereThatIsFree) {
   EXPECT_EQ(CutsIn(nodes), std::vector<Item>{30});
 }
 
-TEST(JoinOrderTest, AnyBasesBecomeShortChainsInOrder) {
+TEST(RepackOrderTest, AnyBasesBecomeShortChainsInOrder) {
   for (unsigned seed = 0; seed < 300; ++seed) {
     std::mt19937 random(seed);
-    std::vector<JoinNode> nodes = ChainOf(static_cast<Item>(random() % 400));
-    for (JoinNode& node : nodes) {
+    std::vector<RepackNode> nodes = ChainOf(static_cast<Item>(random() % 400));
+    for (RepackNode& node : nodes) {
       node.base =
           random() % (seed + 1) == 0 ? static_cast<Item>(random() % nodes.size()) : node.base;
       node.has_whole = random() % 30 == 0;
     }
     std::map<Item, std::uint32_t> depths;
-    for (const PackPlan::Step& step : OrderJoin(nodes)) {
+    for (const PackPlan::Step& step : OrderRepack(nodes)) {
       const bool is_whole = step.base == BitmapIndex::kWhole;
       ASSERT_TRUE(is_whole || depths.contains(step.base)) << seed;
       ASSERT_TRUE(step.way != Way::kCopy || step.base == nodes[step.item].base) << seed;
       ASSERT_TRUE(depths.emplace(step.item, is_whole ? 0 : depths[step.base] + 1).second) << seed;
-      ASSERT_LE(depths[step.item], kJoinDepthMax) << seed;
+      ASSERT_LE(depths[step.item], kRepackDepthMax) << seed;
     }
     EXPECT_EQ(depths.size(), nodes.size());
   }

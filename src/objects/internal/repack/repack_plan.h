@@ -24,14 +24,14 @@ std::optional<PackFile> FindWorthLinking(const std::vector<PackFile>& all);
 //
 // So a store of weight N has at most log2(N) packs, and an object is rewritten at most as often. Shared packs stay
 // outside of the series.
-std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs);
+std::vector<PackFile> ChooseRepack(std::vector<PackFile> packs);
 
 // The same for a store whose `index` is still good. Replacing one of its packs means writing it again, which costs
 // by the size of the store. So the few packs of a large index stay until it is renewed anyway.
-std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const MultiPackIndex& index);
+std::vector<PackFile> ChooseRepackBeside(std::vector<PackFile> packs, const MultiPackIndex& index);
 
 // Whether joining `chosen` now pays for its syncs, and for writing the same objects again in the next join.
-bool IsJoinDue(const std::vector<PackFile>& chosen, const std::vector<PackFile>& all);
+bool IsRepackDue(const std::vector<PackFile>& chosen, const std::vector<PackFile>& all);
 
 // Whether `index` names a pack that is not among `packs`, or lacks too much. Fewer than `objects_min` need none.
 bool IsIndexDue(const std::vector<PackFile>& packs, const MultiPackIndex& index,

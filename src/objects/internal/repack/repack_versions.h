@@ -8,12 +8,12 @@
 
 #include "base/result.h"
 #include "objects/fetch_source.h"
-#include "objects/internal/repack/join_entries.h"
+#include "objects/internal/repack/repack_entries.h"
 
 namespace quorate::objects::internal {
 
 // `source` has all packs of the store. It reports damage, and goes on without that delta. Blocks. kCancelled.
-Status AddVersionDeltas(StoreContext& context, FetchSource& source, JoinEntries& entries,
+Status AddVersionDeltas(StoreContext& context, FetchSource& source, RepackEntries& entries,
                         const std::stop_token& cancelled);
 
 }  // namespace quorate::objects::internal

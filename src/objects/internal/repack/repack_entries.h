@@ -1,4 +1,4 @@
-// JoinEntries: each object of some packs once, in the forms that those packs have. A delta is preferred.
+// RepackEntries: each object of some packs once, in the forms that those packs have. A delta is preferred.
 //
 // It borrows the mapped files. Used by one thread at a time, and calls block.
 #pragma once
@@ -22,7 +22,7 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
-struct JoinEntries {
+struct RepackEntries {
   // What the writer of a pack has done to find deltas.
   enum class Search : std::uint8_t {
     kNone,    // A flush.
@@ -38,8 +38,8 @@ struct JoinEntries {
 
   // Compares each entry of up to 16 MiB with its CRC-32, because the types of other objects follow from its head.
   // REQUIRES: the checksums of the indexes were verified. kCorruption, kCancelled.
-  static Result<JoinEntries> Read(StoreContext& context, const std::vector<PackFile>& packs,
-                                  const std::stop_token& cancelled);
+  static Result<RepackEntries> Read(StoreContext& context, const std::vector<PackFile>& packs,
+                                    const std::stop_token& cancelled);
 
   // Also adds the object, if it is new.
   Item Offer(const git::ObjectId& id, git::ObjectType type, PackedForm form, std::uint32_t source);

@@ -1,4 +1,4 @@
-#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/repack_plan.h"
 
 #include <algorithm>
 #include <cstddef>
@@ -67,7 +67,7 @@ bool DoesIndexPay(const std::vector<PackFile>& packs, const MultiPackIndex& inde
 }
 
 // A join saves look-ups, and bytes: a pack may consist of whole versions, and of the bases that completed it.
-bool IsJoinDue(const std::vector<PackFile>& chosen, const std::vector<PackFile>& all) {
+bool IsRepackDue(const std::vector<PackFile>& chosen, const std::vector<PackFile>& all) {
   constexpr std::size_t kEnoughPacks = 8;
   constexpr std::uint64_t kStoreShare = 16;
   std::uint64_t largest = 0;
@@ -103,7 +103,7 @@ std::optional<PackFile> FindWorthLinking(const std::vector<PackFile>& all) {
   return *largest;
 }
 
-std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs) {
+std::vector<PackFile> ChooseRepack(std::vector<PackFile> packs) {
   packs = WithoutShared(std::move(packs));
   std::ranges::sort(packs, [](const PackFile& a, const PackFile& b) {
     return std::pair(!IsFromSmallPushes(a), WeightOf(a)) <
@@ -128,7 +128,7 @@ std::vector<PackFile> ChooseMerge(std::vector<PackFile> packs) {
   return packs;
 }
 
-std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const MultiPackIndex& index) {
+std::vector<PackFile> ChooseRepackBeside(std::vector<PackFile> packs, const MultiPackIndex& index) {
   constexpr std::uint64_t kLargeIndexObjects = 10'000;
   constexpr std::size_t kSparedPacksMax = 32;
   if (index.objects >= kLargeIndexObjects && index.packs.size() <= kSparedPacksMax) {
@@ -136,7 +136,7 @@ std::vector<PackFile> ChooseMergeBeside(std::vector<PackFile> packs, const Multi
       return std::ranges::count(index.packs, pack.name) > 0;
     });
   }
-  return ChooseMerge(std::move(packs));
+  return ChooseRepack(std::move(packs));
 }
 
 std::vector<PackFile> ChooseSharedToIndex(const std::vector<PackFile>& packs) {

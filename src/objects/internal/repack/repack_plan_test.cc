@@ -1,4 +1,4 @@
-#include "objects/internal/repack/merge_plan.h"
+#include "objects/internal/repack/repack_plan.h"
 
 #include <gtest/gtest.h>
 
@@ -22,7 +22,7 @@ PackFile FromSmallPushes(std::uint64_t objects) {
 
 std::vector<std::uint64_t> Chosen(std::vector<PackFile> packs) {
   std::vector<std::uint64_t> sizes;
-  for (const PackFile& pack : ChooseMerge(std::move(packs))) {
+  for (const PackFile& pack : ChooseRepack(std::move(packs))) {
     sizes.push_back(pack.objects);
   }
   std::ranges::sort(sizes);
@@ -31,19 +31,19 @@ std::vector<std::uint64_t> Chosen(std::vector<PackFile> packs) {
 
 using Sizes = std::vector<std::uint64_t>;
 
-TEST(MergePlanTest, ASeriesStays) {
+TEST(RepackPlanTest, ASeriesStays) {
   EXPECT_EQ(Chosen({}), Sizes());
   EXPECT_EQ(Chosen({Kept(5)}), Sizes());
   EXPECT_EQ(Chosen({Kept(400), Kept(10), Kept(100)}), Sizes());
 }
 
-TEST(MergePlanTest, AFewSmallPushesAreNoReasonToJoin) {
+TEST(RepackPlanTest, AFewSmallPushesAreNoReasonToJoin) {
   const PackFile old{.name = "pack", .objects = 50'000, .bytes = 50 << 20};
   const auto is_due = [&old](std::size_t count, const PackFile& pack) {
     const std::vector<PackFile> chosen(count, pack);
     std::vector<PackFile> all = chosen;
     all.push_back(old);
-    return IsJoinDue(chosen, all);
+    return IsRepackDue(chosen, all);
   };
   EXPECT_FALSE(is_due(7, {.name = "pack", .objects = 5, .bytes = 30 << 10}));
   EXPECT_TRUE(is_due(8, {.name = "pack", .objects = 5, .bytes = 30 << 10}));
@@ -51,7 +51,7 @@ TEST(MergePlanTest, AFewSmallPushesAreNoReasonToJoin) {
   EXPECT_TRUE(is_due(3, {.name = "pack", .objects = 500, .bytes = 3 << 20}));
 }
 
-TEST(MergePlanTest, AnIndexPaysWhenClonesHaveMissedItOrItLacksTooMuch) {
+TEST(RepackPlanTest, AnIndexPaysWhenClonesHaveMissedItOrItLacksTooMuch) {
   const MultiPackIndex index{.packs = {"old"}, .objects = 80'000};
   const auto pays = [&index](std::uint64_t outside, std::uint64_t clones) {
     return DoesIndexPay({{.name = "old", .objects = 80'000}, Kept(outside)}, index, 500, clones);
@@ -64,7 +64,7 @@ TEST(MergePlanTest, AnIndexPaysWhenClonesHaveMissedItOrItLacksTooMuch) {
   EXPECT_TRUE(DoesIndexPay({Kept(80'000)}, {}, 500, 0));
 }
 
-TEST(MergePlanTest, OnlyTheLargestSharedPacksStay) {
+TEST(RepackPlanTest, OnlyTheLargestSharedPacksStay) {
   std::vector<PackFile> packs = {Kept(1), Kept(1)};
   for (std::uint64_t objects = 100; objects < 124; ++objects) {
     packs.push_back(
@@ -77,19 +77,19 @@ TEST(MergePlanTest, OnlyTheLargestSharedPacksStay) {
   EXPECT_EQ(Chosen(packs), (Sizes{1, 1, 100, 101}));
 }
 
-TEST(MergePlanTest, WhatBreaksTheSeriesIsJoinedWithAllThatIsSmaller) {
+TEST(RepackPlanTest, WhatBreaksTheSeriesIsJoinedWithAllThatIsSmaller) {
   EXPECT_EQ(Chosen({Kept(1000), Kept(10), Kept(15)}), Sizes({10, 15}));
   EXPECT_EQ(Chosen({Kept(1000), Kept(10), Kept(15), Kept(40)}), Sizes({10, 15, 40}));
   EXPECT_EQ(Chosen({Kept(1000), Kept(900), Kept(10)}), Sizes({10, 900, 1000}));
 }
 
-TEST(MergePlanTest, AFewLargeFilesAreNotRewrittenForSmallPushes) {
+TEST(RepackPlanTest, AFewLargeFilesAreNotRewrittenForSmallPushes) {
   PackFile large = Kept(22);
   large.bytes = 20 << 20;
   EXPECT_EQ(Chosen({large, FromSmallPushes(15)}), Sizes({15}));
 }
 
-TEST(MergePlanTest, PacksFromSmallPushesAreAlwaysJoined) {
+TEST(RepackPlanTest, PacksFromSmallPushesAreAlwaysJoined) {
   EXPECT_EQ(Chosen({Kept(1000), FromSmallPushes(9)}), Sizes({9}));
   EXPECT_EQ(Chosen({Kept(1000), FromSmallPushes(300), FromSmallPushes(300)}),
             Sizes({300, 300, 1000}));
@@ -104,14 +104,14 @@ TEST(PackNamesTest, TheNewestEntryIsInTheName) {
   EXPECT_EQ(NewestEntryOf("multi-pack-index"), std::nullopt);
 }
 
-TEST(MergePlanTest, ThePacksOfALargeIndexStay) {
+TEST(RepackPlanTest, ThePacksOfALargeIndexStay) {
   const std::vector<PackFile> packs = {
       {"pack-large", 1'000'000}, {"pack-indexed", 10}, {"pack-a", 10}, {"pack-b", 10}};
   MultiPackIndex index{.packs = {"pack-large", "pack-indexed"}, .objects = 1'000'010};
 
-  EXPECT_EQ(ChooseMergeBeside(packs, index).size(), 2U);
+  EXPECT_EQ(ChooseRepackBeside(packs, index).size(), 2U);
   index.objects = 1000;
-  EXPECT_EQ(ChooseMergeBeside(packs, index).size(), 3U);
+  EXPECT_EQ(ChooseRepackBeside(packs, index).size(), 3U);
 }
 
 }  // namespace

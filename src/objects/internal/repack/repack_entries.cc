@@ -1,4 +1,4 @@
-#include "objects/internal/repack/join_entries.h"
+#include "objects/internal/repack/repack_entries.h"
 
 #include <algorithm>
 #include <numeric>
@@ -17,16 +17,16 @@ namespace quorate::objects::internal {
 namespace {
 
 // Reads one pack of a join.
-class JoinSourceReader {
+class RepackSourceReader {
  public:
-  JoinSourceReader(StoreContext& context, const git::PackIndex& index, std::string_view pack)
+  RepackSourceReader(StoreContext& context, const git::PackIndex& index, std::string_view pack)
       : format_(context.format),
         index_(index),
         pack_(pack),
         view_(format_, index, pack, *context.cache),
         types_(index.names().count()) {}
 
-  Status AddTo(JoinEntries& entries, const std::stop_token& cancelled);
+  Status AddTo(RepackEntries& entries, const std::stop_token& cancelled);
 
  private:
   Result<git::ObjectType> TypeAt(std::uint32_t position);
@@ -39,7 +39,7 @@ class JoinSourceReader {
   std::vector<std::uint32_t> chain_;
 };
 
-Status JoinSourceReader::AddTo(JoinEntries& entries, const std::stop_token& cancelled) {
+Status RepackSourceReader::AddTo(RepackEntries& entries, const std::stop_token& cancelled) {
   std::vector<std::uint32_t> positions(types_.size());
   std::iota(positions.begin(), positions.end(), 0);
   std::ranges::sort(positions, {},
@@ -59,7 +59,7 @@ Status JoinSourceReader::AddTo(JoinEntries& entries, const std::stop_token& canc
   return Ok();
 }
 
-Result<git::ObjectType> JoinSourceReader::TypeAt(std::uint32_t position) {
+Result<git::ObjectType> RepackSourceReader::TypeAt(std::uint32_t position) {
   while (!types_[position]) {
     const std::optional<git::ObjectId> base = QUORATE_TRY(view_.FormAt(position)).base;
     if (!base) {
@@ -81,22 +81,22 @@ Result<git::ObjectType> JoinSourceReader::TypeAt(std::uint32_t position) {
 }
 
 // The name of a joint pack has its checksum, and that of a pushed one has its digest.
-JoinEntries::Search SearchOfPack(const PackFile& pack, const git::PackIndex& index) {
+RepackEntries::Search SearchOfPack(const PackFile& pack, const git::PackIndex& index) {
   // Most objects of a larger pack have their former versions beside them.
   constexpr std::uint64_t kPushObjectsMax = 10'000;
   if (NewestEntryOf(pack.name)) {
-    return JoinEntries::Search::kNone;
+    return RepackEntries::Search::kNone;
   }
-  const bool is_joint = pack.name.ends_with(HexEncode(index.pack_checksum()));
-  return is_joint || pack.objects > kPushObjectsMax ? JoinEntries::Search::kDone
-                                                    : JoinEntries::Search::kInside;
+  const bool is_repacked = pack.name.ends_with(HexEncode(index.pack_checksum()));
+  return is_repacked || pack.objects > kPushObjectsMax ? RepackEntries::Search::kDone
+                                                       : RepackEntries::Search::kInside;
 }
 
 }  // namespace
 
-Result<JoinEntries> JoinEntries::Read(StoreContext& context, const std::vector<PackFile>& packs,
-                                      const std::stop_token& cancelled) {
-  JoinEntries entries;
+Result<RepackEntries> RepackEntries::Read(StoreContext& context, const std::vector<PackFile>& packs,
+                                          const std::stop_token& cancelled) {
+  RepackEntries entries;
   for (const PackFile& pack : packs) {
     const std::string path = context.packs() + "/" + pack.name;
     Source& source = entries.sources.emplace_back();
@@ -108,7 +108,7 @@ Result<JoinEntries> JoinEntries::Read(StoreContext& context, const std::vector<P
       return Error(Code::kCorruption, path + ".idx cannot be read");
     }
     source.search = SearchOfPack(pack, *index);
-    JoinSourceReader reader(context, *index, source.pack->bytes());
+    RepackSourceReader reader(context, *index, source.pack->bytes());
     if (Status added = reader.AddTo(entries, cancelled); !added) {
       return std::move(added).error().Wrap(path + ".pack");
     }
@@ -116,8 +116,8 @@ Result<JoinEntries> JoinEntries::Read(StoreContext& context, const std::vector<P
   return entries;
 }
 
-Item JoinEntries::Offer(const git::ObjectId& id, git::ObjectType type, PackedForm form,
-                        std::uint32_t source) {
+Item RepackEntries::Offer(const git::ObjectId& id, git::ObjectType type, PackedForm form,
+                          std::uint32_t source) {
   const Item item = items.FindOrAdd(id, type);
   if (item == forms.size()) {
     items.sent.Add(item);
@@ -138,7 +138,7 @@ Item JoinEntries::Offer(const git::ObjectId& id, git::ObjectType type, PackedFor
   return item;
 }
 
-bool JoinEntries::are_readable() const {
+bool RepackEntries::are_readable() const {
   return std::ranges::none_of(sources, [](const Source& source) {
     return source.index->failed() || source.pack->failed();
   });

@@ -12,17 +12,17 @@
 
 namespace quorate::objects::internal {
 
-inline constexpr std::uint32_t kJoinDepthMax = 50;  // As in Git.
+inline constexpr std::uint32_t kRepackDepthMax = 50;  // As in Git.
 
-struct JoinNode {
+struct RepackNode {
   git::ObjectType type = git::ObjectType::kBlob;
   Item base = BitmapIndex::kWhole;  // Of its delta.
   bool has_whole = false;           // It can do without that delta at no cost.
 };
 
-// Returns one step for each node. A base precedes its deltas, and no chain has more than kJoinDepthMax deltas.
+// Returns one step for each node. A base precedes its deltas, and no chain has more than kRepackDepthMax deltas.
 // Commits come first, then trees, blobs and tags, as in PackLayout. kCopy keeps the node's base. The two other ways cut a
 // chain: kOnVersion names the whole object at its beginning.
-std::deque<PackPlan::Step> OrderJoin(std::vector<JoinNode> nodes);
+std::deque<PackPlan::Step> OrderRepack(std::vector<RepackNode> nodes);
 
 }  // namespace quorate::objects::internal

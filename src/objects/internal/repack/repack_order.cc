@@ -1,4 +1,4 @@
-#include "objects/internal/repack/join_order.h"
+#include "objects/internal/repack/repack_order.h"
 
 #include <algorithm>
 #include <numeric>
@@ -9,7 +9,7 @@ namespace {
 constexpr Item kNoBase = BitmapIndex::kWhole;
 
 // Returns the nodes that have lost their bases.
-std::vector<bool> CutCycles(std::vector<JoinNode>& nodes) {
+std::vector<bool> CutCycles(std::vector<RepackNode>& nodes) {
   std::vector<bool> is_cut(nodes.size());
   std::vector<Item> walk_of(nodes.size(), kNoBase);
   for (Item first = 0; first < nodes.size(); ++first) {
@@ -31,7 +31,7 @@ std::vector<bool> CutCycles(std::vector<JoinNode>& nodes) {
   return is_cut;
 }
 
-std::vector<Item> ListBasesFirst(const std::vector<JoinNode>& nodes) {
+std::vector<Item> ListBasesFirst(const std::vector<RepackNode>& nodes) {
   std::vector<Item> by_type(nodes.size());
   std::iota(by_type.begin(), by_type.end(), 0);
   std::ranges::stable_sort(by_type, {}, [&nodes](Item item) { return nodes[item].type; });
@@ -50,11 +50,11 @@ std::vector<Item> ListBasesFirst(const std::vector<JoinNode>& nodes) {
 }
 
 // For each node, the longest chain on top of it that could only be cut by compressing an object.
-std::vector<std::uint32_t> MeasureLoads(const std::vector<JoinNode>& nodes,
+std::vector<std::uint32_t> MeasureLoads(const std::vector<RepackNode>& nodes,
                                         const std::vector<Item>& order) {
   std::vector<std::uint32_t> loads(nodes.size());
   for (auto item = order.rbegin(); item != order.rend(); ++item) {
-    if (const JoinNode& node = nodes[*item]; node.base != kNoBase && !node.has_whole) {
+    if (const RepackNode& node = nodes[*item]; node.base != kNoBase && !node.has_whole) {
       loads[node.base] = std::max(loads[node.base], loads[*item] + 1);
     }
   }
@@ -63,7 +63,7 @@ std::vector<std::uint32_t> MeasureLoads(const std::vector<JoinNode>& nodes,
 
 }  // namespace
 
-std::deque<PackPlan::Step> OrderJoin(std::vector<JoinNode> nodes) {
+std::deque<PackPlan::Step> OrderRepack(std::vector<RepackNode> nodes) {
   using Way = PackPlan::Way;
   const std::vector<bool> is_cut = CutCycles(nodes);
   const std::vector<Item> order = ListBasesFirst(nodes);
@@ -72,13 +72,13 @@ std::deque<PackPlan::Step> OrderJoin(std::vector<JoinNode> nodes) {
   std::vector<Item> roots(nodes.size());
   std::deque<PackPlan::Step> steps;
   for (const Item item : order) {
-    const JoinNode& node = nodes[item];
+    const RepackNode& node = nodes[item];
     PackPlan::Step step{
         .item = item, .base = node.base, .way = is_cut[item] ? Way::kWhole : Way::kCopy};
     // One cut where an object is whole anyway saves several further up.
     const std::uint32_t load = node.has_whole ? loads[item] : 0;
-    if (node.base != kNoBase && depths[node.base] + 1 + load > kJoinDepthMax) {
-      step.way = load < kJoinDepthMax ? Way::kOnVersion : Way::kWhole;
+    if (node.base != kNoBase && depths[node.base] + 1 + load > kRepackDepthMax) {
+      step.way = load < kRepackDepthMax ? Way::kOnVersion : Way::kWhole;
       step.base = step.way == Way::kOnVersion ? roots[node.base] : kNoBase;
     }
     depths[item] = step.base == kNoBase ? 0 : depths[step.base] + 1;

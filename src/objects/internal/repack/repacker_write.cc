@@ -8,9 +8,9 @@
 #include "git/pack/pack_writer.h"
 #include "objects/internal/common/git_step.h"
 #include "objects/internal/common/pack_names.h"
-#include "objects/internal/repack/merge_plan.h"
-#include "objects/internal/repack/pack_join.h"
+#include "objects/internal/repack/copying_repack.h"
 #include "objects/internal/repack/pack_layout.h"
+#include "objects/internal/repack/repack_plan.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store/store_context.h"
 
@@ -71,7 +71,7 @@ Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& reque
     return Ok();
   }
   request.on_step("searching " + std::to_string(pack->objects) + " objects for deltas");
-  const std::string kept = QUORATE_TRY(Join({*pack}, request, JoinFor::kNewDeltas));
+  const std::string kept = QUORATE_TRY(RepackPacks({*pack}, request, RepackFor::kNewDeltas));
   if (kept == name) {
     return Ok();
   }
@@ -82,8 +82,8 @@ Status Repacker::RenewDeltas(const std::string& name, const RepackRequest& reque
 
 // Returns the name of the new pack, which is durable. kNewDeltas takes one pack, and returns that
 // unless the new one is a tenth smaller.
-Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const RepackRequest& request,
-                                   JoinFor purpose) {
+Result<std::string> Repacker::RepackPacks(const std::vector<PackFile>& packs,
+                                          const RepackRequest& request, RepackFor purpose) {
   std::vector<std::string> old;
   old.reserve(packs.size());
   for (const PackFile& pack : packs) {
@@ -91,21 +91,21 @@ Result<std::string> Repacker::Join(const std::vector<PackFile>& packs, const Rep
   }
   std::string omitted;
   std::optional<std::string> written;
-  if (purpose == JoinFor::kDropping) {
+  if (purpose == RepackFor::kDropping) {
     omitted = NamesOfDroppedAnd(request.omits_shared ? QUORATE_TRY(FindAlsoShared(packs))
                                                      : std::vector<git::ObjectId>());
-    written = QUORATE_TRY(JoinWithout(packs, omitted, request));
+    written = QUORATE_TRY(RepackWithout(packs, omitted, request));
   } else if (!request.everything || HaveDeltasOfBigFiles(context_, packs)) {
     // Of two copies of an object, Git may take the whole one and drop the delta.
-    written = QUORATE_TRY(JoinByCopying(context_, packs, request, ScratchPath("")));
+    written = QUORATE_TRY(RepackByCopying(context_, packs, request, ScratchPath("")));
   }
   if (!written) {
-    written = QUORATE_TRY(JoinWithSearch(packs, request, purpose));
+    written = QUORATE_TRY(RepackWithSearch(packs, request, purpose));
   }
   if (!written) {
     return packs.front().name;
   }
-  return PublishJoined(*written, old, omitted);
+  return PublishRepacked(*written, old, omitted);
 }
 
 // The names of the objects come from the index, and their bytes are verified by it. Returns its path.
@@ -116,9 +116,9 @@ Result<std::string> Repacker::VerifyIndexOf(const PackFile& pack) {
 }
 
 // Publishes a scratch pack if it has all objects of the `old` indexes but `omitted`. Returns its name.
-Result<std::string> Repacker::PublishJoined(const std::string& checksum,
-                                            const std::vector<std::string>& old,
-                                            const std::string& omitted) {
+Result<std::string> Repacker::PublishRepacked(const std::string& checksum,
+                                              const std::vector<std::string>& old,
+                                              const std::string& omitted) {
   const std::string scratch = ScratchPath("-" + checksum);
   QUORATE_TRY(CheckKeepsAll(context_.files, context_.format, scratch + ".idx", old, omitted));
   const std::string name = "pack-" + checksum;
@@ -128,9 +128,9 @@ Result<std::string> Repacker::PublishJoined(const std::string& checksum,
 }
 
 // Like the next function, it returns the checksum of a scratch pack that Git has written.
-Result<std::string> Repacker::JoinWithout(const std::vector<PackFile>& packs,
-                                          const std::string& omitted,
-                                          const RepackRequest& request) {
+Result<std::string> Repacker::RepackWithout(const std::vector<PackFile>& packs,
+                                            const std::string& omitted,
+                                            const RepackRequest& request) {
   const std::string input = QUORATE_TRY(NamesWithout(packs, omitted));
   if (!IsDropDurable(request)) {
     // The list may lack objects that a start needs for its redo.
@@ -140,9 +140,9 @@ Result<std::string> Repacker::JoinWithout(const std::vector<PackFile>& packs,
 }
 
 // Nothing: new deltas do not pay.
-Result<std::optional<std::string>> Repacker::JoinWithSearch(const std::vector<PackFile>& packs,
-                                                            const RepackRequest& request,
-                                                            JoinFor purpose) {
+Result<std::optional<std::string>> Repacker::RepackWithSearch(const std::vector<PackFile>& packs,
+                                                              const RepackRequest& request,
+                                                              RepackFor purpose) {
   std::vector<std::string> names;
   names.reserve(packs.size());
   for (const PackFile& pack : packs) {
@@ -152,7 +152,7 @@ Result<std::optional<std::string>> Repacker::JoinWithSearch(const std::vector<Pa
   const std::string alone = ScratchPath("-alone");
   const bool is_alone = LinkPacks(context_, packs, alone).has_value();
   std::vector<std::string> options = {kListsPacks};
-  if (purpose == JoinFor::kNewDeltas ||
+  if (purpose == RepackFor::kNewDeltas ||
       (AreMostlyFlushed(packs) && !HaveDeltasOfBigFiles(context_, packs))) {
     options.emplace_back("--no-reuse-delta");
   }
@@ -160,7 +160,7 @@ Result<std::optional<std::string>> Repacker::JoinWithSearch(const std::vector<Pa
       WritePack(is_alone ? alone : context_.objects(), options, JoinLines(names), request));
   QUORATE_TRY(context_.files.RemoveAll(alone));
   if (const std::string path = ScratchPath("-" + written);
-      purpose == JoinFor::kNewDeltas &&
+      purpose == RepackFor::kNewDeltas &&
       QUORATE_TRY(context_.files.FileSize(path + ".pack")) > CountBytes(packs) / 10 * 9) {
     QUORATE_TRY(context_.files.RemoveAll(path + ".pack"));
     QUORATE_TRY(context_.files.RemoveAll(path + ".idx"));

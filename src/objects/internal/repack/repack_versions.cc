@@ -1,4 +1,4 @@
-#include "objects/internal/repack/join_versions.h"
+#include "objects/internal/repack/repack_versions.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,7 +12,7 @@
 #include "git/object/tree_iterator.h"
 #include "git/pack/zlib.h"
 #include "objects/internal/fetch/form_encoder.h"
-#include "objects/internal/repack/join_order.h"
+#include "objects/internal/repack/repack_order.h"
 #include "objects/internal/store/store_context.h"
 
 namespace quorate::objects::internal {
@@ -20,7 +20,7 @@ namespace {
 
 class VersionDeltas {
  public:
-  VersionDeltas(StoreContext& context, FetchSource& source, JoinEntries& entries)
+  VersionDeltas(StoreContext& context, FetchSource& source, RepackEntries& entries)
       : context_(context), source_(source), entries_(entries), encoder_(source, kObjectBytesMax) {}
 
   Status AddOfCommit(Item commit, const std::stop_token& cancelled);
@@ -47,7 +47,7 @@ class VersionDeltas {
 
   StoreContext& context_;
   FetchSource& source_;
-  JoinEntries& entries_;
+  RepackEntries& entries_;
   FormEncoder encoder_;
   git::BitSet visited_;
   std::vector<Version> open_;
@@ -91,13 +91,13 @@ Status VersionDeltas::Visit(const Version& version) {
   const std::optional<Item> item = entries_.items.Find(version.id);
   if (!item || version.id == version.former || visited_.Has(*item) ||
       entries_.items.TypeOf(*item) != version.type ||
-      entries_.SearchOf(*item) == JoinEntries::Search::kDone) {
+      entries_.SearchOf(*item) == RepackEntries::Search::kDone) {
     return Ok();
   }
   visited_.Add(*item);
   QUORATE_TRY(version.type == git::ObjectType::kTree ? CompareTrees(version) : Ok());
   const std::optional<Item> former = entries_.items.Find(version.former);
-  if (former && entries_.SearchOf(*item) == JoinEntries::Search::kInside &&
+  if (former && entries_.SearchOf(*item) == RepackEntries::Search::kInside &&
       entries_.source_of[*former] == entries_.source_of[*item]) {
     return Ok();
   }
@@ -105,14 +105,14 @@ Status VersionDeltas::Visit(const Version& version) {
     return TryDelta(*item, version.former);
   }
   // A push of many commits has its newest versions whole, and its oldest ones are close to those of the push before.
-  const bool may_reverse = former && entries_.source_of[*former] != JoinEntries::kNoSource &&
+  const bool may_reverse = former && entries_.source_of[*former] != RepackEntries::kNoSource &&
                            !entries_.forms[*former]->base && !BuildsOn(*item, *former);
   return may_reverse ? TryDelta(*former, version.id) : Ok();
 }
 
 // Also true for a chain that is too long for one more delta, or that is a cycle.
 bool VersionDeltas::BuildsOn(Item item, Item base) const {
-  for (std::uint32_t depth = 0; depth < kJoinDepthMax && item != base; ++depth) {
+  for (std::uint32_t depth = 0; depth < kRepackDepthMax && item != base; ++depth) {
     const std::optional<git::ObjectId>& next = entries_.forms[item]->base;
     if (!next) {
       return false;
@@ -168,11 +168,11 @@ Status VersionDeltas::TryDelta(Item item, const git::ObjectId& base) {
       return Ok();
     }
     held_bytes_ += copy.stream.size();
-    entries_.Offer(base, type, std::move(copy), JoinEntries::kNoSource);
+    entries_.Offer(base, type, std::move(copy), RepackEntries::kNoSource);
   }
   held_bytes_ += delta->stream.size();
   delta->base = base;
-  entries_.Offer(id, type, *std::move(delta), JoinEntries::kNoSource);
+  entries_.Offer(id, type, *std::move(delta), RepackEntries::kNoSource);
   return Ok();
 }
 
@@ -194,12 +194,12 @@ Result<PackedForm> VersionDeltas::CopyWhole(const git::ObjectId& id) {
 
 }  // namespace
 
-Status AddVersionDeltas(StoreContext& context, FetchSource& source, JoinEntries& entries,
+Status AddVersionDeltas(StoreContext& context, FetchSource& source, RepackEntries& entries,
                         const std::stop_token& cancelled) {
   VersionDeltas deltas(context, source, entries);
   for (Item item = 0; item < entries.items.size(); ++item) {
     if (entries.items.TypeOf(item) == git::ObjectType::kCommit &&
-        entries.SearchOf(item) != JoinEntries::Search::kDone) {
+        entries.SearchOf(item) != RepackEntries::Search::kDone) {
       // Damage in another pack must not keep these from being joined.
       Status added = context.damage.Reported(deltas.AddOfCommit(item, cancelled));
       if (!added && added.error().code() != Code::kCorruption) {

@@ -76,7 +76,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/node_addresses.h
     liveness/node_capacity.h
     liveness/node_health.h
-    liveness/objections.h
+    liveness/rollback_fencing.h
     liveness/peer_table.h
     liveness/rollback_detector.h
     maintenance.h
@@ -141,8 +141,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     process_probe.h
     raft_router.h
     readiness/absence_watch.h
-    readiness/arrival.h
-    readiness/group_debt.h
+    readiness/readiness.h
+    readiness/catch_up_need.h
     readiness/leader_contact.h
     readiness/stale_reads.h
     recovery/damaged_log.h
@@ -251,7 +251,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/node_addresses.cc
     liveness/node_capacity.cc
     liveness/node_health.cc
-    liveness/objections.cc
+    liveness/rollback_fencing.cc
     liveness/peer_table.cc
     liveness/rollback_detector.cc
     maintenance.cc
@@ -323,8 +323,8 @@ quorate_module(cluster COLD SIMULATED_TESTS
     process_probe.cc
     raft_router.cc
     readiness/absence_watch.cc
-    readiness/arrival.cc
-    readiness/group_debt.cc
+    readiness/readiness.cc
+    readiness/catch_up_need.cc
     readiness/leader_contact.cc
     readiness/stale_reads.cc
     recovery/damaged_log.cc
@@ -381,7 +381,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     transfer/transfer.cc
     transfer/transfer_windows.cc
   TESTS
-    cluster_arrival_test.cc
+    cluster_readiness_test.cc
     cluster_balance_test.cc
     cluster_clock_test.cc
     cluster_damage_test.cc
@@ -448,7 +448,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     placement/replica_sizes_test.cc
     placement/room_forecast_test.cc
     readiness/absence_watch_test.cc
-    readiness/group_debt_test.cc
+    readiness/catch_up_need_test.cc
     readiness/leader_contact_test.cc
     readiness/stale_reads_test.cc
     recovery/damaged_log_test.cc

@@ -207,24 +207,24 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                  .peers = health_.table(),
                  .survey = survey_,
                  .links = network_.links}),
-      arrival_({.self = self_,
-                .records = base_.records,
-                .env = base_.env,
-                .registry = base_.registry,
-                .catalog = local_.catalog,
-                .nodes = network_.nodes,
-                .meta = local_.meta,
-                .repositories = local_.repositories,
-                .health = health_,
-                .reach = network_.reach,
-                .survey = survey_,
-                .catch_up = catch_up_,
-                .takeover = takeover_,
-                .links = network_.links,
-                .woken_max =
-                    static_cast<std::size_t>(CountUnfinishedMax(base_.options.open_partitions_max)),
-                .awaits_repair = std::bind_front(&Scrubber::AwaitsRepair, &local_.scrubber),
-                .ask_conditions = std::bind_front(&ClusterServices::AskForConditions, this)}),
+      readiness_({.self = self_,
+                  .records = base_.records,
+                  .env = base_.env,
+                  .registry = base_.registry,
+                  .catalog = local_.catalog,
+                  .nodes = network_.nodes,
+                  .meta = local_.meta,
+                  .repositories = local_.repositories,
+                  .health = health_,
+                  .reach = network_.reach,
+                  .survey = survey_,
+                  .catch_up = catch_up_,
+                  .takeover = takeover_,
+                  .links = network_.links,
+                  .woken_max = static_cast<std::size_t>(
+                      CountUnfinishedMax(base_.options.open_partitions_max)),
+                  .awaits_repair = std::bind_front(&Scrubber::AwaitsRepair, &local_.scrubber),
+                  .ask_conditions = std::bind_front(&ClusterServices::AskForConditions, this)}),
       locator_({.random = base_.env.random,
                 .clock = base_.env.clock,
                 .guard = base_.guard,
@@ -327,8 +327,8 @@ void ClusterServices::AddTasks() {
   placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
   placing_.Add("forget_deleted_groups", {1min}, [this] { placement_.ForgetExpired(); });
   waking_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
-  arriving_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] { arrival_.Poll(); });
-  arriving_.Add("take_over", {500ms}, [this] { return takeover_.Poll(arrival_.is_complete()); });
+  arriving_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] { readiness_.Poll(); });
+  arriving_.Add("take_over", {500ms}, [this] { return takeover_.Poll(readiness_.is_complete()); });
   evicting_.Add("close_surplus", {500ms}, [this] { hibernation_.Evict(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
@@ -641,11 +641,11 @@ bool ClusterServices::ReachesMostVoters() const {
   return std::ranges::count_if(voters, is_reached) > std::ssize(voters) / 2;
 }
 
-Arrival::ReplicaConditions ClusterServices::AskForConditions(
+Readiness::ReplicaConditions ClusterServices::AskForConditions(
     const std::vector<NodeId>& others) const {
   NodeReports reports = AskForReports(network_.links, others);
   reports.emplace(self_, local_.report());
-  Arrival::ReplicaConditions conditions;
+  Readiness::ReplicaConditions conditions;
   for (const auto& [node, report] : reports) {
     for (const PartitionId partition : report.fenced) {
       conditions.damaged[partition].insert(node);

@@ -33,8 +33,8 @@
 #include "cluster/process_probe.h"
 #include "cluster/raft_router.h"
 #include "cluster/readiness/absence_watch.h"
-#include "cluster/readiness/arrival.h"
 #include "cluster/readiness/leader_contact.h"
+#include "cluster/readiness/readiness.h"
 #include "cluster/recovery/recovery_result.h"
 #include "cluster/replication/catalog_notices.h"
 #include "cluster/replication/checkpoint_source.h"
@@ -135,7 +135,7 @@ class ClusterServices {
   // Whether this node can serve clients: ReplicaLocator::CheckStall() and LeaderContact::Check().
   Status CheckContact() const;
   Status CheckReady() const;  // As in Node.
-  Status CheckCaughtUp() const { return arrival_.Check(); }
+  Status CheckCaughtUp() const { return readiness_.Check(); }
   std::vector<ReplicaId> ChooseFirstMembers();
   Status CheckWithinShare(const std::string& name);  // As in Node.
   // OwnIdentity has changed.
@@ -156,7 +156,7 @@ class ClusterServices {
   void GiveUpIfRemoved();
   bool ReachesLeader() const;
   bool ReachesMostVoters() const;
-  Arrival::ReplicaConditions AskForConditions(const std::vector<NodeId>& others) const;
+  Readiness::ReplicaConditions AskForConditions(const std::vector<NodeId>& others) const;
   Status Announce();
 
   const Base base_;
@@ -196,7 +196,7 @@ class ClusterServices {
   Hibernation hibernation_;
   CatchUp catch_up_;
   Takeover takeover_;
-  Arrival arrival_;
+  Readiness readiness_;
   ReplicaLocator locator_;
   ReplicaGc gc_;
   CatalogNotices notices_;

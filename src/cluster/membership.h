@@ -42,7 +42,7 @@ class Membership {
   Status CheckContact() const;
   // Whether a load balancer should send clients here. It also fails if they would be refused for another reason.
   Status CheckReady() const;
-  // kUnavailable, with what it waits for, until the node has caught up once since its start (readiness/arrival.h).
+  // kUnavailable, with what it waits for, until the node has caught up once since its start (readiness/readiness.h).
   Status CheckCaughtUp() const;
   // For how long this node has lacked a majority of the group, if it may still serve reads. Reads memory only.
   std::optional<std::chrono::seconds> FindStaleAge(const txn::TransactionManager& group) const;

@@ -24,7 +24,7 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr milliseconds kReportTimeout(10000);  // No message passes before its answer.
-constexpr milliseconds kObjectionTimeout(2000);
+constexpr milliseconds kRollbackReportTimeout(2000);
 constexpr milliseconds kHandOverMax(2000);
 constexpr int kAsksPerWarning = 20;
 constexpr int kQuiescedTicksAtOnce = 30;
@@ -50,8 +50,8 @@ OtherNodes::~OtherNodes() {
 }
 
 Status OtherNodes::Open() {
-  if (QUORATE_TRY(base_.records.IsOverruled())) {
-    return ExplainOverruled(base_.records.identity()->node);
+  if (QUORATE_TRY(base_.records.IsFencedLearner())) {
+    return ExplainFencedLearner(base_.records.identity()->node);
   }
   peer::Identity self{.cluster = {},
                       .node = {},
@@ -81,13 +81,13 @@ Status OtherNodes::Open() {
                                .rollback = rollback_,
                                .identity = identity_,
                                .links = *links_});
-  objections_.emplace(Objections::Deps{.options = base_.options,
-                                       .env = base_.env,
-                                       .stores = *base_.stores,
-                                       .records = base_.records,
-                                       .rollback = rollback_,
-                                       .events = base_.events,
-                                       .links = *links_});
+  fencing_.emplace(RollbackFencing::Deps{.options = base_.options,
+                                         .env = base_.env,
+                                         .stores = *base_.stores,
+                                         .records = base_.records,
+                                         .rollback = rollback_,
+                                         .events = base_.events,
+                                         .links = *links_});
   // A member that rejoins may wait long, and `cluster init` is no remedy.
   if (base_.options.init != nullptr && base_.records.identity()) {
     base_.options.init->Close(std::size_t{0});
@@ -208,7 +208,7 @@ Status OtherNodes::FindOthers(Partition& meta) {
   // A sole voter would serve an old copy until another node objects.
   const bool settled = env::RetryUntil(
       {.pause = milliseconds(10),
-       .timeout = is_older ? env::kForever : kObjectionTimeout,
+       .timeout = is_older ? env::kForever : kRollbackReportTimeout,
        .cancelled = is_older ? base_.options.cancelled : nullptr},
       [&] { return !decides_alone || links_->Peers().empty() || rollback_.durable() != 0; });
   return settled || !is_older ? Ok() : Error(Code::kCancelled, "the node is stopping");
@@ -255,7 +255,7 @@ Result<bool> OtherNodes::AskJoinAddresses(bool waits) {
 }
 
 void OtherNodes::WaitForPeers() {
-  env::RetryUntil({.pause = milliseconds(10), .timeout = kObjectionTimeout},
+  env::RetryUntil({.pause = milliseconds(10), .timeout = kRollbackReportTimeout},
                   [this] { return std::ranges::all_of(links_->Peers(), &peer::PeerState::alive); });
 }
 
@@ -300,10 +300,10 @@ void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std
     AnswerInit(request, std::move(respond));
   } else if (method == internal::kWritten) {
     std::move(respond)(rollback_.Answer(from.node, request));
-  } else if (method == internal::kOverrule && joined_) {
+  } else if (method == internal::kFenceLearner && joined_) {
     rpc_.tasks().Post(env_.storage,
                       [this, request = std::move(request), respond = std::move(respond)]() mutable {
-                        std::move(respond)(objections_->Answer(request));
+                        std::move(respond)(fencing_->Answer(request));
                       });
   } else {
     rpc_.OnCall(from.node, method, std::move(request), std::move(respond));
@@ -401,7 +401,7 @@ void OtherNodes::Heed(NodeId node, RollbackDetector::Verdict verdict) {
     rpc_.tasks().Post(env_.storage, [this] { rollback_.NoteAccepted(); });
   } else if (verdict == RollbackDetector::Verdict::kForgotten) {
     rpc_.tasks().Post(env_.remote, [this, node, serves = serves_.load()] {
-      if (objections_->Stands(node, serves) && rollback_.GiveWay()) {
+      if (fencing_->Stands(node, serves) && rollback_.GiveWay()) {
         joiner_->StartOver(node);
       }
     });

@@ -20,7 +20,7 @@
 #include "cluster/disk/disk_probes.h"
 #include "cluster/liveness/detour_links.h"
 #include "cluster/liveness/node_addresses.h"
-#include "cluster/liveness/objections.h"
+#include "cluster/liveness/rollback_fencing.h"
 #include "cluster/meta/descriptors.h"
 #include "cluster/meta_copier.h"
 
@@ -128,7 +128,7 @@ class OtherNodes {
   std::unique_ptr<peer::Links> links_;
   DetourLinks* detours_ = nullptr;  // A layer of links_.
   std::optional<Joiner> joiner_;
-  std::optional<Objections> objections_;
+  std::optional<RollbackFencing> fencing_;
   std::optional<MetaCopier> meta_copier_;
   std::optional<NodeAddresses> addresses_;
   std::atomic<bool> joined_{false};  // All these exist.

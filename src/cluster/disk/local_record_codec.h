@@ -28,7 +28,7 @@ enum class LocalKind : char {
   kSharedSize = 'K',
   kName = 'M',
   kStorageId = 'N',
-  kOverruled = 'O',
+  kFencedLearner = 'O',
   kInventory = 'P',
   kRecovery = 'R',
   kSize = 'S',

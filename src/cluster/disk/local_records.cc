@@ -386,14 +386,16 @@ Status LocalRecords::ForgetArriving() {
   return store_.Write(std::move(batch), {.sync = false});
 }
 
-Result<bool> LocalRecords::IsOverruled() const {
-  return identity_ && QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kOverruled))) ==
-                          EncodeNodeIdentity(*identity_);
+Result<bool> LocalRecords::IsFencedLearner() const {
+  return identity_ &&
+         QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kFencedLearner))) ==
+             EncodeNodeIdentity(*identity_);
 }
 
-Status LocalRecords::SaveOverruled() {
+Status LocalRecords::SaveFencedLearner() {
   kv::WriteBatch batch;
-  batch.Put(Family::kState, LocalKey(LocalKind::kOverruled), EncodeNodeIdentity(identity_.value()));
+  batch.Put(Family::kState, LocalKey(LocalKind::kFencedLearner),
+            EncodeNodeIdentity(identity_.value()));
   return store_.Write(std::move(batch), {.sync = true});
 }
 

@@ -132,14 +132,14 @@ class LocalRecords {
   Result<std::optional<PartitionId>> ReadFirstStart() const;
   Status ForgetFirstStart();  // Durable when it returns.
 
-  // This node has not caught up since it joined (readiness/arrival.h). Unsynced: write it before the identity.
+  // This node has not caught up since it joined (readiness/readiness.h). Unsynced: write it before the identity.
   Result<bool> IsArriving() const;
   Status SaveArriving(const NodeIdentity& identity);
   Status ForgetArriving();
 
-  // The voters have overruled this node (liveness/objections.h). A recovery ends that.
-  Result<bool> IsOverruled() const;
-  Status SaveOverruled();  // Durable when it returns.
+  // The voters have overruled this node (liveness/rollback_fencing.h). A recovery ends that.
+  Result<bool> IsFencedLearner() const;
+  Status SaveFencedLearner();  // Durable when it returns.
 
   // Only if this node was recovered, and has not finished that since.
   const std::optional<RecoveryRest>& recovery() const { return recovery_; }

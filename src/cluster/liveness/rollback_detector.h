@@ -7,7 +7,7 @@
 // exchanges no message of a group with a node that has not accepted it, so it promises nothing and gives no
 // vote before it knows.
 //
-// Objections decides whether the word of the other node counts. Then this one starts again, and joins its cluster as a new node (OtherNodes::Open()). That needs a majority
+// RollbackFencing decides whether the word of the other node counts. Then this one starts again, and joins its cluster as a new node (OtherNodes::Open()). That needs a majority
 // of the others. Only then is its data set aside, and copied again from them, and the former node removed.
 //
 // Until a process is accepted by any node, its restarts count as beginning where it began. Otherwise it

@@ -118,7 +118,7 @@ bool Takeover::IsMissedByMost(NodeId former) const {
 }
 
 Status Takeover::Poll(bool has_caught_up) {
-  QUORATE_TRY(has_caught_up ? FollowName() : Ok());  // Until then Arrival calls it.
+  QUORATE_TRY(has_caught_up ? FollowName() : Ok());  // Until then Readiness calls it.
   NodeTable::Nodes missed = ListFormerIds();
   std::erase_if(missed, [this](const auto& one) {
     return one.second.state == NodeRecord::State::kRemoved || !IsMissedByMost(one.first);

@@ -56,8 +56,8 @@ struct WrittenRequest {
   std::uint64_t synced = 0;
 };
 
-// To a node that has objected to that: the ids of the caller and of the nodes that accept it (Objections, which has the answers).
-inline constexpr std::string_view kOverrule = "overrule/1";
+// To a node that has objected to that: the ids of the caller and of the nodes that accept it (RollbackFencing, which has the answers).
+inline constexpr std::string_view kFenceLearner = "overrule/1";
 
 // To the node that leads a group: a transaction that was staged elsewhere. Answer: that of
 // txn::TransactionManager::CommitForwarded().

@@ -87,7 +87,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"no-room-for-replica/1", kNoRoomForReplica},
       {"offer-lfs-files/1", kOfferLfsFiles},
       {"open-checkpoint/2", kOpenCheckpoint},
-      {"overrule/1", kOverrule},
+      {"overrule/1", kFenceLearner},
       {"pack-objects/1", kPackObjects},
       {"describe-usage/1", kDescribeUsage},
       {"probe-process/1", kProbeProcess},

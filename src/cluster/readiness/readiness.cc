@@ -1,4 +1,4 @@
-#include "cluster/readiness/arrival.h"
+#include "cluster/readiness/readiness.h"
 
 #include <fmt/format.h>
 
@@ -33,7 +33,7 @@ bool HasReplicasToCheck(const std::optional<CatalogRecord>& record) {
 
 }  // namespace
 
-bool Arrival::Barrier::HasPassed(txn::TransactionManager& group) {
+bool Readiness::Barrier::HasPassed(txn::TransactionManager& group) {
   if (const auto answer = asked_ ? asked_->get({.timeout = {}}) : std::nullopt) {
     passed_ = answer->has_value();
     asked_.reset();
@@ -47,17 +47,17 @@ bool Arrival::Barrier::HasPassed(txn::TransactionManager& group) {
   return passed_;
 }
 
-Arrival::Arrival(Deps deps) : deps_(std::move(deps)) {
+Readiness::Readiness(Deps deps) : deps_(std::move(deps)) {
   pending_.try_emplace(kMetaPartition);
   is_complete_ = deps_.links.Peers().empty();  // A single node has nothing to wait for.
 }
 
-Status Arrival::Check() const {
+Status Readiness::Check() const {
   const MutexLock lock(mutex_);
   return is_complete_ ? Ok() : Waiting("this node has not caught up yet: " + waits_for_);
 }
 
-void Arrival::Poll() {
+void Readiness::Poll() {
   if (is_complete_ || deps_.env.clock.Monotonic() < examines_at_) {
     return;
   }
@@ -73,13 +73,13 @@ void Arrival::Poll() {
   is_complete_ = true;
 }
 
-Status Arrival::Advance() {
+Status Readiness::Advance() {
   if (!catalog_barrier_.HasPassed(deps_.meta)) {
     return Waiting("its catalog is not known to be current");
   }
   QUORATE_TRY(deps_.takeover.FollowName());
   const std::vector<NodeId> witnesses = QUORATE_TRY(FindWitnesses());
-  const Debtor self = QUORATE_TRY(DescribeSelf(witnesses));
+  const StartedNode self = QUORATE_TRY(DescribeSelf(witnesses));
   TakeNextGroups();
   const std::size_t before = pending_.size();
   const Status examined = Examine(witnesses, self);
@@ -102,7 +102,7 @@ Status Arrival::Advance() {
                                      pending_.begin()->first.value)));
 }
 
-Result<std::vector<NodeId>> Arrival::FindWitnesses() const {
+Result<std::vector<NodeId>> Readiness::FindWitnesses() const {
   std::vector<peer::PeerState> peers = deps_.links.Peers();
   std::erase_if(
       peers, [this](const peer::PeerState& peer) { return deps_.nodes.IsReadReplica(peer.node); });
@@ -111,10 +111,10 @@ Result<std::vector<NodeId>> Arrival::FindWitnesses() const {
   return deps_.reach.ListWorking(peers, deps_.health.table(), is_patient);
 }
 
-Result<Debtor> Arrival::DescribeSelf(const std::vector<NodeId>& witnesses) const {
+Result<StartedNode> Readiness::DescribeSelf(const std::vector<NodeId>& witnesses) const {
   using State = NodeRecord::State;
   const bool is_new = QUORATE_TRY(deps_.records.IsArriving());
-  Debtor self{.self = deps_.self, .is_new = is_new, .replicas = deps_.nodes.replicas()};
+  StartedNode self{.self = deps_.self, .is_new = is_new, .replicas = deps_.nodes.replicas()};
   for (const auto& [former, record] : deps_.takeover.ListFormerIds()) {
     if (record.state != State::kReplaced && record.state != State::kRemoved &&
         !record.is_read_replica()) {
@@ -149,7 +149,7 @@ Result<Debtor> Arrival::DescribeSelf(const std::vector<NodeId>& witnesses) const
 }
 
 // A group that is created later begins with this node up to date, or without it.
-void Arrival::TakeNextGroups() {
+void Readiness::TakeNextGroups() {
   const std::size_t room = kPendingGroupsMax - pending_.size();
   if (has_taken_all_ || room == 0) {
     return;
@@ -163,7 +163,7 @@ void Arrival::TakeNextGroups() {
   has_taken_all_ = next.size() < room;
 }
 
-Status Arrival::Examine(const std::vector<NodeId>& witnesses, const Debtor& self) {
+Status Readiness::Examine(const std::vector<NodeId>& witnesses, const StartedNode& self) {
   std::vector<PartitionId> asked;
   for (const auto& [partition, pending] : pending_) {
     asked.push_back(partition);
@@ -176,17 +176,18 @@ Status Arrival::Examine(const std::vector<NodeId>& witnesses, const Debtor& self
     const bool counts =
         group != groups.end() &&
         (partition == kMetaPartition || HasReplicasToCheck(deps_.catalog.Find(partition)));
-    const Debt debt = counts && !QUORATE_INJECTED(injected_bugs, owe_nothing)
-                          ? FindDebt(group->second, self)
-                          : Debt::kNone;
-    if (debt == Debt::kEntries && deps_.awaits_repair(partition, counts_checks)) {
+    const CatchUpNeed need = counts && !QUORATE_INJECTED(injected_bugs, owe_nothing)
+                                 ? FindCatchUpNeed(group->second, self)
+                                 : CatchUpNeed::kNone;
+    if (need == CatchUpNeed::kEntries && deps_.awaits_repair(partition, counts_checks)) {
       continue;
     }
     const std::shared_ptr<Partition> open = deps_.registry.Find(partition);
-    if (debt == Debt::kNone || (debt == Debt::kEntries && open != nullptr &&
-                                pending_.at(partition).barrier.HasPassed(open->transactions()))) {
+    if (need == CatchUpNeed::kNone ||
+        (need == CatchUpNeed::kEntries && open != nullptr &&
+         pending_.at(partition).barrier.HasPassed(open->transactions()))) {
       pending_.erase(partition);
-    } else if (debt == Debt::kEntries && open == nullptr) {
+    } else if (need == CatchUpNeed::kEntries && open == nullptr) {
       sleeping.insert(*group);
     }
   }
@@ -195,7 +196,7 @@ Status Arrival::Examine(const std::vector<NodeId>& witnesses, const Debtor& self
   return Ok();
 }
 
-Status Arrival::ExamineSleeping(const std::vector<NodeId>& witnesses, const Groups& sleeping) {
+Status Readiness::ExamineSleeping(const std::vector<NodeId>& witnesses, const Groups& sleeping) {
   const std::set<PartitionId> different =
       QUORATE_TRY(deps_.catch_up.ListDifferent(witnesses, sleeping));
   auto woken = static_cast<std::size_t>(
@@ -212,8 +213,8 @@ Status Arrival::ExamineSleeping(const std::vector<NodeId>& witnesses, const Grou
   return Ok();
 }
 
-void Arrival::LeaveOutHopeless(const std::vector<NodeId>& witnesses, const Debtor& self,
-                               const Groups& groups) {
+void Readiness::LeaveOutHopeless(const std::vector<NodeId>& witnesses, const StartedNode& self,
+                                 const Groups& groups) {
   const std::chrono::nanoseconds now = deps_.env.clock.Monotonic();
   if (pending_.empty() || now < std::max(asks_conditions_at_, begun_ + kConditionsAskedEvery)) {
     return;
@@ -233,8 +234,8 @@ void Arrival::LeaveOutHopeless(const std::vector<NodeId>& witnesses, const Debto
 }
 
 // Empty: waiting may help.
-std::string Arrival::WhyHopeless(const SurveyedGroup& group, const Debtor& self,
-                                 const ReplicaConditions& conditions) {
+std::string Readiness::WhyHopeless(const SurveyedGroup& group, const StartedNode& self,
+                                   const ReplicaConditions& conditions) {
   const auto damaged = conditions.damaged.find(group.partition);
   const bool has_damage = damaged != conditions.damaged.end();
   const auto all_voters = [&](const auto& holds) {

@@ -1,4 +1,4 @@
-#include "cluster/liveness/objections.h"
+#include "cluster/liveness/rollback_fencing.h"
 
 #include <fmt/format.h>
 
@@ -14,7 +14,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kOverruleTimeout(5);
+constexpr std::chrono::seconds kFenceTimeout(5);
 
 constexpr std::string_view kVotesAnswer = "votes";
 constexpr std::string_view kLearnsAnswer = "learns";
@@ -29,7 +29,7 @@ Result<std::vector<ReplicaId>> DecodeAllVoters(const log::Member& member) {
 
 }  // namespace
 
-Error ExplainOverruled(NodeId node) {
+Error ExplainFencedLearner(NodeId node) {
   return Error(
       Code::kCorruption,
       fmt::format(
@@ -40,44 +40,44 @@ Error ExplainOverruled(NodeId node) {
           node.value));
 }
 
-bool Objections::Stands(NodeId objector, bool serves) {
+bool RollbackFencing::Stands(NodeId reporter, bool serves) {
   const Result<std::vector<NodeId>> voters = ReadCatalogVoters();
   // A sole voter may be a copy from before the cluster grew, whose pushes the present voters would drop.
-  if (!voters || std::ranges::count(*voters, objector) > 0 ||
+  if (!voters || std::ranges::count(*voters, reporter) > 0 ||
       (!serves && *voters == std::vector{self()})) {
     return true;
   }
   // This node's data is old, so only the other one knows whether it has a vote by now.
-  std::vector<NodeId> accepting = deps_.rollback.Dispute(objector);
+  std::vector<NodeId> accepting = deps_.rollback.Dispute(reporter);
   const std::size_t others = accepting.size();
   accepting.push_back(self());
   const Result<std::string> answer =
-      internal::WaitForCall(deps_.links, objector, peer::Channel::kCalls, internal::kOverrule,
-                            EncodeFields(accepting), kOverruleTimeout);
+      internal::WaitForCall(deps_.links, reporter, peer::Channel::kCalls, internal::kFenceLearner,
+                            EncodeFields(accepting), kFenceTimeout);
   if (answer && *answer == kVotesAnswer) {
     return true;
   }
   // A node that is overruled ends before it answers.
-  NoteRefused(objector);
-  deps_.rollback.Weighed(objector, answer ? std::optional(others) : std::nullopt);
+  NoteRefused(reporter);
+  deps_.rollback.Weighed(reporter, answer ? std::optional(others) : std::nullopt);
   return false;
 }
 
-void Objections::NoteRefused(NodeId objector) {
+void RollbackFencing::NoteRefused(NodeId reporter) {
   const MutexLock lock(mutex_);
-  if (refused_.insert(objector).second) {
+  if (refused_.insert(reporter).second) {
     deps_.env.logger.Warn("learner refused: it knows of newer data than this node has",
-                          {{"node", objector.value}});
+                          {{"node", reporter.value}});
     deps_.events.Add(fmt::format(
         "refused node {}, which knows of newer data than this one has. Its log says what to do",
-        objector.value));
+        reporter.value));
   }
 }
 
-Result<std::string> Objections::Answer(const std::string& request) {
+Result<std::string> RollbackFencing::Answer(const std::string& request) {
   const auto accepting = DecodeFields<std::vector<NodeId>>(request);
   if (!accepting) {
-    return MalformedCall(internal::kOverrule);
+    return MalformedCall(internal::kFenceLearner);
   }
   if (QUORATE_TRY(HasVote())) {
     return std::string(kVotesAnswer);
@@ -91,18 +91,18 @@ Result<std::string> Objections::Answer(const std::string& request) {
     return std::string(kLearnsAnswer);
   }
   // The voters write their way past what this node has heard, so it would not object at a later start.
-  QUORATE_TRY(deps_.records.SaveOverruled());
-  deps_.options.on_fatal(ExplainOverruled(self()));
+  QUORATE_TRY(deps_.records.SaveFencedLearner());
+  deps_.options.on_fatal(ExplainFencedLearner(self()));
   return std::string(kLearnsAnswer);
 }
 
-Result<std::vector<NodeId>> Objections::ReadCatalogVoters() const {
+Result<std::vector<NodeId>> RollbackFencing::ReadCatalogVoters() const {
   const log::Member member =
       QUORATE_TRY(deps_.stores.logs->FindMember(deps_.records.StoredAs(kMetaPartition)));
   return NodesOf(QUORATE_TRY(DecodeAllVoters(member)));
 }
 
-Result<bool> Objections::HasVote() const {
+Result<bool> RollbackFencing::HasVote() const {
   for (const StorageId storage_id : QUORATE_TRY(deps_.stores.logs->StorageIds())) {
     if (deps_.records.StoredAs(PartitionOf(storage_id)) != storage_id) {
       continue;

@@ -15,7 +15,7 @@
 
 namespace quorate::cluster {
 
-struct Debtor {
+struct StartedNode {
   NodeId self;
   bool is_new = false;       // It has not caught up since it joined.
   std::set<NodeId> alive{};  // With itself.
@@ -26,12 +26,12 @@ struct Debtor {
   std::size_t replicas = kDefaultReplicas;
 };
 
-enum class Debt : std::uint8_t {
+enum class CatchUpNeed : std::uint8_t {
   kNone,
   kEntries,  // Its replica must have what the group has committed.
   kMembers,  // The members of the group must change first.
 };
 
-Debt FindDebt(const SurveyedGroup& group, const Debtor& node);
+CatchUpNeed FindCatchUpNeed(const SurveyedGroup& group, const StartedNode& node);
 
 }  // namespace quorate::cluster

@@ -1,10 +1,10 @@
-// Arrival decides when a node that has started has caught up, so that an orchestrator may stop the next one
+// Readiness decides when a node that has started has caught up, so that an orchestrator may stop the next one
 // (docs/decisions/0076). In this order:
 //
 //   1. Its catalog passes a read barrier.
 //   2. It calls each working node, and each has called it (MutualReach).
 //   3. Its former ids are being replaced (Takeover).
-//   4. It owes no group anything (group_debt.h). A sleeping replica compares the end of its log with those of the other
+//   4. It owes no group anything (catch_up_need.h). A sleeping replica compares the end of its log with those of the other
 //      members, and wakes only if they differ. An open one passes a read barrier.
 //
 // The answer is yes from then on. A group that cannot recover is left out with a warning, because it would otherwise keep
@@ -29,13 +29,13 @@
 #include "cluster/disk/local_records.h"
 #include "cluster/liveness/mutual_reach.h"
 #include "cluster/placement/takeover.h"
-#include "cluster/readiness/group_debt.h"
+#include "cluster/readiness/catch_up_need.h"
 #include "cluster/sleep/catch_up.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {
 
-class Arrival {
+class Readiness {
  public:
   // What the nodes report of their replicas.
   struct ReplicaConditions {
@@ -63,7 +63,7 @@ class Arrival {
     // Asks this node and these others. Blocks.
     std::function<ReplicaConditions(const std::vector<NodeId>&)> ask_conditions;
   };
-  explicit Arrival(Deps deps);
+  explicit Readiness(Deps deps);
 
   // Every tenth of a second.
   void Poll();
@@ -90,13 +90,13 @@ class Arrival {
 
   Status Advance();
   Result<std::vector<NodeId>> FindWitnesses() const;
-  Result<Debtor> DescribeSelf(const std::vector<NodeId>& witnesses) const;
+  Result<StartedNode> DescribeSelf(const std::vector<NodeId>& witnesses) const;
   void TakeNextGroups();
-  Status Examine(const std::vector<NodeId>& witnesses, const Debtor& self);
+  Status Examine(const std::vector<NodeId>& witnesses, const StartedNode& self);
   Status ExamineSleeping(const std::vector<NodeId>& witnesses, const Groups& sleeping);
-  void LeaveOutHopeless(const std::vector<NodeId>& witnesses, const Debtor& self,
+  void LeaveOutHopeless(const std::vector<NodeId>& witnesses, const StartedNode& self,
                         const Groups& groups);
-  std::string WhyHopeless(const SurveyedGroup& group, const Debtor& self,
+  std::string WhyHopeless(const SurveyedGroup& group, const StartedNode& self,
                           const ReplicaConditions& conditions);
 
   const Deps deps_;

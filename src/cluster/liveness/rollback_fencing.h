@@ -1,4 +1,4 @@
-// Objections decides who gives way when another node knows that this one had written more than its disk has
+// RollbackFencing decides who gives way when another node knows that this one had written more than its disk has
 // (RollbackDetector).
 //
 //   the other node votes in some group   this node has forgotten promises to it, and joins its cluster anew
@@ -27,9 +27,9 @@
 namespace quorate::cluster {
 
 // Why an overruled node does not start, and what to do.
-Error ExplainOverruled(NodeId node);
+Error ExplainFencedLearner(NodeId node);
 
-class Objections {
+class RollbackFencing {
  public:
   // All outlive it.
   struct Deps {
@@ -42,17 +42,17 @@ class Objections {
     peer::Links& links;
   };
 
-  explicit Objections(const Deps& deps) : deps_(deps) {}
+  explicit RollbackFencing(const Deps& deps) : deps_(deps) {}
 
   // After RollbackDetector::Verdict::kForgotten. True: this node must start over.
-  bool Stands(NodeId objector, bool serves);
-  // Answers the call kOverrule of a node to which this one has objected. May end the process.
+  bool Stands(NodeId reporter, bool serves);
+  // Answers the call kFenceLearner of a node to which this one has objected. May end the process.
   Result<std::string> Answer(const std::string& request);
 
  private:
   Result<std::vector<NodeId>> ReadCatalogVoters() const;
   Result<bool> HasVote() const;
-  void NoteRefused(NodeId objector);
+  void NoteRefused(NodeId reporter);
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;

@@ -17,9 +17,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-class ClusterArrivalTest : public ClusterTest {
+class ClusterReadinessTest : public ClusterTest {
  protected:
-  ClusterArrivalTest() {
+  ClusterReadinessTest() {
     configure_ = [this](NodeOptions& options) {
       options.peer_address = Advertised(options.peer_address);
       options.copy_bytes_per_second = copy_bytes_per_second_;
@@ -92,7 +92,7 @@ class ClusterArrivalTest : public ClusterTest {
   std::uint64_t copy_bytes_per_second_ = 0;
 };
 
-TEST_F(ClusterArrivalTest, AllDisksAreReplacedInTurnWithoutACommand) {
+TEST_F(ClusterReadinessTest, AllDisksAreReplacedInTurnWithoutACommand) {
   idle_close_after_ = 1s;
   Form(3, {"a", "b", "c"});
   for (std::size_t i = 0; i < 3; ++i) {
@@ -108,7 +108,7 @@ TEST_F(ClusterArrivalTest, AllDisksAreReplacedInTurnWithoutACommand) {
   EXPECT_TRUE(Eventually([&] { return ListNodes(2) == std::vector<std::uint64_t>{4, 5, 6}; }));
 }
 
-TEST_F(ClusterArrivalTest, NewNodesThatRestartStillWaitForTheirFirstCopies) {
+TEST_F(ClusterReadinessTest, NewNodesThatRestartStillWaitForTheirFirstCopies) {
   copy_bytes_per_second_ = 1;  // No copy ends.
   Form(1);
   ASSERT_TRUE(Push(*nodes_[0], "a", std::string(1000, 'x')));
@@ -125,7 +125,7 @@ TEST_F(ClusterArrivalTest, NewNodesThatRestartStillWaitForTheirFirstCopies) {
   EXPECT_FALSE(nodes_[2]->node->membership().CheckCaughtUp());
 }
 
-TEST_F(ClusterArrivalTest, ASleepingReplicaThatLagsCatchesUpFirstAndAnEqualOneSleepsOn) {
+TEST_F(ClusterReadinessTest, ASleepingReplicaThatLagsCatchesUpFirstAndAnEqualOneSleepsOn) {
   idle_close_after_ = 1s;
   Form(3, {"a", "b"});
   ASSERT_TRUE(AllSleep());
@@ -143,7 +143,7 @@ TEST_F(ClusterArrivalTest, ASleepingReplicaThatLagsCatchesUpFirstAndAnEqualOneSl
   EXPECT_EQ(applied(2), unchanged);
 }
 
-TEST_F(ClusterArrivalTest, ANodeWaitsForACutLinkButNeverAgain) {
+TEST_F(ClusterReadinessTest, ANodeWaitsForACutLinkButNeverAgain) {
   Form(3);
   Stop(2);
   network_.Cut(Advertised(AddressOf(1)), Advertised(AddressOf(2)));
@@ -158,7 +158,7 @@ TEST_F(ClusterArrivalTest, ANodeWaitsForACutLinkButNeverAgain) {
   EXPECT_TRUE(HasCaughtUp(2));
 }
 
-TEST_F(ClusterArrivalTest, LostNodesAndALostRepositoryKeepNoRestartedNodeWaiting) {
+TEST_F(ClusterReadinessTest, LostNodesAndALostRepositoryKeepNoRestartedNodeWaiting) {
   Form(5);
   const std::vector<NodeId> voters = VotersOfLast(*nodes_[0]);
   ASSERT_EQ(voters.size(), 3U);
@@ -173,7 +173,7 @@ TEST_F(ClusterArrivalTest, LostNodesAndALostRepositoryKeepNoRestartedNodeWaiting
   EXPECT_TRUE(AllCatchUp());
 }
 
-TEST_F(ClusterArrivalTest, ARepositoryThatIsDamagedEverywhereKeepsNoNodeWaiting) {
+TEST_F(ClusterReadinessTest, ARepositoryThatIsDamagedEverywhereKeepsNoNodeWaiting) {
   Form(3);
   const PartitionId partition = Open(*nodes_[2], "a")->partition();
   for (std::size_t i = 0; i < 3; ++i) {
@@ -193,7 +193,7 @@ TEST_F(ClusterArrivalTest, ARepositoryThatIsDamagedEverywhereKeepsNoNodeWaiting)
   EXPECT_EQ(ListNodes(0), (std::vector<std::uint64_t>{1, 2, 3, 4}));
 }
 
-TEST_F(ClusterArrivalTest, AnAddressAloneTakesNothingOverAndWaitsForTheCommand) {
+TEST_F(ClusterReadinessTest, AnAddressAloneTakesNothingOverAndWaitsForTheCommand) {
   has_names_ = false;
   Form(3);
   Stop(2);
@@ -207,7 +207,7 @@ TEST_F(ClusterArrivalTest, AnAddressAloneTakesNothingOverAndWaitsForTheCommand) 
   EXPECT_EQ(Read(*nodes_[2], "a", "k"), "1");
 }
 
-TEST_F(ClusterArrivalTest, TheOldDiskBringsBackARepositoryThatCouldNotMove) {
+TEST_F(ClusterReadinessTest, TheOldDiskBringsBackARepositoryThatCouldNotMove) {
   Form(5);
   const std::vector<NodeId> voters = VotersOfLast(*nodes_[0]);
   ASSERT_EQ(voters.size(), 3U);
@@ -230,7 +230,7 @@ TEST_F(ClusterArrivalTest, TheOldDiskBringsBackARepositoryThatCouldNotMove) {
   }));
 }
 
-TEST_F(ClusterArrivalTest, SuccessorsGetNoOtherVotesAndBothOldDisksCanReturn) {
+TEST_F(ClusterReadinessTest, SuccessorsGetNoOtherVotesAndBothOldDisksCanReturn) {
   Resume("balance");
   Form(5, {"a", "b", "c", "d", "e", "f", "g", "h"});
   ASSERT_TRUE(Eventually([&] { return nodes_[0]->node->meta().members().voters.size() == 5; }));
@@ -269,7 +269,7 @@ TEST_F(ClusterArrivalTest, SuccessorsGetNoOtherVotesAndBothOldDisksCanReturn) {
   }));
 }
 
-TEST_F(ClusterArrivalTest, AMemberUnderTheNameOfAnotherReplacesNoNodeAndIsNotReplaced) {
+TEST_F(ClusterReadinessTest, AMemberUnderTheNameOfAnotherReplacesNoNodeAndIsNotReplaced) {
   Form(3);
   Stop(1);
   Stop(2);
@@ -289,7 +289,7 @@ TEST_F(ClusterArrivalTest, AMemberUnderTheNameOfAnotherReplacesNoNodeAndIsNotRep
   EXPECT_EQ(VotersOfLast(*nodes_[0]).size(), 3U);
 }
 
-TEST_F(ClusterArrivalTest, ASuccessorThatRestartsFinishesItsTakeover) {
+TEST_F(ClusterReadinessTest, ASuccessorThatRestartsFinishesItsTakeover) {
   copy_bytes_per_second_ = 1;
   Form(3);
   ASSERT_TRUE(Push(*nodes_[0], "a", std::string(1000, 'x')));
@@ -305,7 +305,7 @@ TEST_F(ClusterArrivalTest, ASuccessorThatRestartsFinishesItsTakeover) {
   EXPECT_TRUE(Eventually([&] { return ListNodes(0) == std::vector<std::uint64_t>{1, 2, 4}; }));
 }
 
-TEST_F(ClusterArrivalTest, AnEmptyDiskWaitsForTheVoterThatItsRepositoryNeeds) {
+TEST_F(ClusterReadinessTest, AnEmptyDiskWaitsForTheVoterThatItsRepositoryNeeds) {
   Form(5);
   const std::vector<NodeId> voters = VotersOfLast(*nodes_[0]);
   ASSERT_EQ(voters.size(), 3U);
@@ -323,7 +323,7 @@ TEST_F(ClusterArrivalTest, AnEmptyDiskWaitsForTheVoterThatItsRepositoryNeeds) {
   EXPECT_EQ(Read(*nodes_[voters[2].value - 1], "a", "k"), "1");
 }
 
-TEST_F(ClusterArrivalTest, AnOldDiskThatReturnsLateDisplacesNoNode) {
+TEST_F(ClusterReadinessTest, AnOldDiskThatReturnsLateDisplacesNoNode) {
   Form(3);
   Stop(2);
   StartEmpty(2);
@@ -339,7 +339,7 @@ TEST_F(ClusterArrivalTest, AnOldDiskThatReturnsLateDisplacesNoNode) {
   EXPECT_EQ(Read(*nodes_[1], "a", "k"), "2");
 }
 
-TEST_F(ClusterArrivalTest, ANodeWithoutAVoteIsNotReadyWithoutAMajority) {
+TEST_F(ClusterReadinessTest, ANodeWithoutAVoteIsNotReadyWithoutAMajority) {
   Form(4);
   const txn::TransactionManager::Members members = nodes_[3]->node->meta().members();
   ASSERT_EQ(members.voters.size(), 3U);
@@ -349,7 +349,7 @@ TEST_F(ClusterArrivalTest, ANodeWithoutAVoteIsNotReadyWithoutAMajority) {
   EXPECT_TRUE(Eventually([&] { return !nodes_[3]->node->membership().CheckContact(); }));
 }
 
-TEST_F(ClusterArrivalTest, ANodeWhoseCatalogStandsStillIsNotReadyOnceItRefusesTokens) {
+TEST_F(ClusterReadinessTest, ANodeWhoseCatalogStandsStillIsNotReadyOnceItRefusesTokens) {
   Form(3, {});
   ASSERT_TRUE(ArmFaultPoints("txn.before_apply=delay:330000@1"));
   nodes_[0]->CreateLater("a").wait_for(1s);

@@ -1,4 +1,4 @@
-#include "cluster/readiness/group_debt.h"
+#include "cluster/readiness/catch_up_need.h"
 
 #include <gtest/gtest.h>
 
@@ -24,7 +24,7 @@ Nodes ToDebtNodes(const DebtIds& ids) {
 // Of node 4.
 struct DebtCase {
   const char* what;
-  Debt debt;
+  CatchUpNeed need;
   DebtIds voters;
   DebtIds learners{};
   DebtIds alive = {1, 2, 3, 4};
@@ -35,8 +35,8 @@ struct DebtCase {
   DebtIds full{};
 };
 
-TEST(GroupDebtTest, Cases) {
-  using enum Debt;
+TEST(CatchUpNeedTest, Cases) {
+  using enum CatchUpNeed;
   const std::vector<DebtCase> cases = {
       {"a voter", kEntries, {1, 2, 4}},
       {"a voter beside a failed one", kEntries, {1, 2, 4}, {}, {1, 4}},
@@ -68,15 +68,15 @@ TEST(GroupDebtTest, Cases) {
     const SurveyedGroup group{.partition = PartitionId{2},
                               .voters = ToDebtNodes<std::vector<NodeId>>(one.voters),
                               .learners = ToDebtNodes<std::vector<NodeId>>(one.learners)};
-    const Debtor node{.self = NodeId{4},
-                      .is_new = one.is_new,
-                      .alive = ToDebtNodes<std::set<NodeId>>(one.alive),
-                      .read_replicas = ToDebtNodes<std::set<NodeId>>(one.read_replicas),
-                      .replaces = ToDebtNodes<std::set<NodeId>>(one.replaces),
-                      .full = ToDebtNodes<std::set<NodeId>>(one.full),
-                      .places = one.alive.size() - one.full.size(),
-                      .replicas = one.replicas};
-    EXPECT_EQ(FindDebt(group, node), one.debt) << one.what;
+    const StartedNode node{.self = NodeId{4},
+                           .is_new = one.is_new,
+                           .alive = ToDebtNodes<std::set<NodeId>>(one.alive),
+                           .read_replicas = ToDebtNodes<std::set<NodeId>>(one.read_replicas),
+                           .replaces = ToDebtNodes<std::set<NodeId>>(one.replaces),
+                           .full = ToDebtNodes<std::set<NodeId>>(one.full),
+                           .places = one.alive.size() - one.full.size(),
+                           .replicas = one.replicas};
+    EXPECT_EQ(FindCatchUpNeed(group, node), one.need) << one.what;
   }
 }
 

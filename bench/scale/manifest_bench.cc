@@ -15,7 +15,7 @@
 #include <string>
 
 #include "archive/contents/contents.h"
-#include "archive/contents/trial_index.h"
+#include "archive/contents/restore_test_index.h"
 #include "archive/storage/folder.h"
 #include "archive/write/listed_partitions.h"
 #include "archive/write/server_writer.h"
@@ -141,13 +141,13 @@ class ManifestBench {
                     .written = now,
                     .tag = archive::DigestOfFile(KeyOf(i))},
         .transaction_id = node_.meta().NewTransactionId().bytes};
-    const archive::Rehearsal rehearsal{.archive = identity_.id(),
-                                       .state = archive::Rehearsal::State::kPassed,
-                                       .since = now,
-                                       .not_before = now};
+    const archive::RestoreTestRecord tested{.archive = identity_.id(),
+                                            .state = archive::RestoreTestRecord::State::kPassed,
+                                            .since = now,
+                                            .not_before = now};
     return {{KeyOf(i), record.Encode()},
             {archive::PositionKeyOf(partition), position.Encode()},
-            {archive::RehearsalKeyOf(partition), rehearsal.Encode()}};
+            {archive::RestoreTestKeyOf(partition), tested.Encode()}};
   }
 
   void Fill() {
@@ -203,8 +203,8 @@ class ManifestBench {
   }
 
   void MeasureReaders() {
-    archive::TrialIndex trials(node_.metadata());
-    const auto summarize = [&] { QUORATE_CHECK(trials.Summarize(host_.wall.Now())); };
+    archive::RestoreTestIndex restore_tests(node_.metadata());
+    const auto summarize = [&] { QUORATE_CHECK(restore_tests.Summarize(host_.wall.Now())); };
     result_["first_trial_summary"] = MeasureOnce(summarize);
     result_["trial_summary_ms"] = Measure(kChanges, [&](std::uint64_t) { summarize(); });
     archive::ListedPartitions listed;
@@ -225,8 +225,10 @@ class ManifestBench {
   cluster::Node& node_ = *host_.node;
   archive::ArchiveFiles files_;
   archive::ArchiveIdentity identity_{{files_, node_.metadata(), host_.random, host_.logger, {}}};
-  archive::Tenure tenure_{{files_, identity_, node_.metadata(), host_.clock, host_.logger, {}}};
-  archive::ServerWriter writer_{{tenure_, node_.metadata(), node_.repositories(), host_.clock, {}}};
+  archive::WriterEpoch writer_epoch_{
+      {files_, identity_, node_.metadata(), host_.clock, host_.logger, {}}};
+  archive::ServerWriter writer_{
+      {writer_epoch_, node_.metadata(), node_.repositories(), host_.clock, {}}};
   nlohmann::json result_;
 };
 

@@ -24,8 +24,8 @@ quorate_module(archive COLD
     format/server_records.h
     restore/state_digest.h
     contents/timelines.h
-    contents/trial_index.h
-    contents/trial_records.h
+    contents/restore_test_index.h
+    contents/restore_test_records.h
     format/words.h
     restore/check_files.h
     restore/hook_positions.h
@@ -33,7 +33,7 @@ quorate_module(archive COLD
     restore/lfs_restore.h
     restore/purge_list_restore.h
     restore/purged_tips.h
-    restore/rehearser.h
+    restore/restore_tester.h
     restore/repeated_moves.h
     restore/replay.h
     restore/restore.h
@@ -41,7 +41,7 @@ quorate_module(archive COLD
     restore/revoked_rights.h
     restore/server_restore.h
     restore/tightened_rules.h
-    restore/trial.h
+    restore/test_restore.h
     storage/bucket.h
     storage/bucket_credentials.h
     storage/bucket_requests.h
@@ -50,7 +50,7 @@ quorate_module(archive COLD
     storage/storage.h
     write/archiver.h
     write/clock_steps.h
-    contents/contest.h
+    contents/writer_conflict.h
     write/expiry.h
     write/expiry_job.h
     write/expiry_proof.h
@@ -67,7 +67,7 @@ quorate_module(archive COLD
     write/repository_writer.h
     write/server_writer.h
     contents/archived_state.h
-    write/tenure.h
+    write/writer_epoch.h
   SOURCES
     format/archive_files.cc
     contents/awaited.cc
@@ -86,8 +86,8 @@ quorate_module(archive COLD
     format/server_records.cc
     restore/state_digest.cc
     contents/timelines.cc
-    contents/trial_index.cc
-    contents/trial_records.cc
+    contents/restore_test_index.cc
+    contents/restore_test_records.cc
     format/words.cc
     restore/check_files.cc
     restore/hook_positions.cc
@@ -95,7 +95,7 @@ quorate_module(archive COLD
     restore/lfs_restore.cc
     restore/purge_list_restore.cc
     restore/purged_tips.cc
-    restore/rehearser.cc
+    restore/restore_tester.cc
     restore/repeated_moves.cc
     restore/replay.cc
     restore/restore.cc
@@ -103,7 +103,7 @@ quorate_module(archive COLD
     restore/revoked_rights.cc
     restore/server_restore.cc
     restore/tightened_rules.cc
-    restore/trial.cc
+    restore/test_restore.cc
     storage/bucket.cc
     storage/bucket_credentials.cc
     storage/bucket_failure.cc
@@ -113,7 +113,7 @@ quorate_module(archive COLD
     write/archiver.cc
     write/archiver_work.cc
     write/clock_steps.cc
-    contents/contest.cc
+    contents/writer_conflict.cc
     write/expiry.cc
     write/expiry_job.cc
     write/expiry_proof.cc
@@ -130,7 +130,7 @@ quorate_module(archive COLD
     write/repository_writer.cc
     write/server_writer.cc
     contents/archived_state.cc
-    write/tenure.cc
+    write/writer_epoch.cc
   TESTS
     format/archive_files_test.cc
     contents/contents_test.cc
@@ -143,7 +143,7 @@ quorate_module(archive COLD
     format/segment_test.cc
     format/server_records_test.cc
     contents/timelines_test.cc
-    restore/rehearser_test.cc
+    restore/restore_tester_test.cc
     restore/restore_test.cc
     restore/revocations_test.cc
     restore/tightened_rules_test.cc
@@ -157,7 +157,7 @@ quorate_module(archive COLD
     write/renew_test.cc
     write/repository_writer_test.cc
     write/server_writer_test.cc
-    write/tenure_test.cc
+    write/writer_epoch_test.cc
   TEST_DEPS env_testing git_testing peer_testing
   DEPS base env http_client git objects txn access cluster hooks
   PRIVATE_EXTERNAL absl::time Boost::headers fmt::fmt nlohmann_json::nlohmann_json OpenSSL::Crypto pugixml::pugixml)

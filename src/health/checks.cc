@@ -423,8 +423,8 @@ void CheckArchive(const ClusterDescription& cluster, Found& found) {
   }
 }
 
-void CheckTrials(const archive::TrialSummary& trials, Found& found) {
-  if (const auto& failing = trials.failing; !failing.empty()) {
+void CheckRestoreTests(const archive::RestoreTestSummary& restore_tests, Found& found) {
+  if (const auto& failing = restore_tests.failing; !failing.empty()) {
     const auto more = failing.size() > 1 ? fmt::format(" and {} more", failing.size() - 1) : "";
     const auto text = fmt::format("{}{} cannot be restored from the archive ({})", failing[0].first,
                                   more, failing[0].second);
@@ -432,8 +432,8 @@ void CheckTrials(const archive::TrialSummary& trials, Found& found) {
     found.Raise("archive", {"rehearsal_failed", kError, text,
                             "Run `quorate repo fsck NAME`, and then `quorate repo archive NAME`."});
   }
-  if (!trials.not_expired.empty()) {
-    const auto text = "old files of the archive do not expire (" + trials.not_expired + ")";
+  if (!restore_tests.not_expired.empty()) {
+    const auto text = "old files of the archive do not expire (" + restore_tests.not_expired + ")";
     // `expiry_refused`: Old files of the archive stay, because the files that replace them are not proven intact.
     found.Raise("archive",
                 {"expiry_refused", kError, text, "Remove the cause. The archive grows."});
@@ -471,7 +471,8 @@ void CheckLayout(const ClusterDescription& cluster, Found& found) {
 
 }  // namespace
 
-Conditions FindConditions(const ClusterDescription& cluster, const archive::TrialSummary& trials) {
+Conditions FindConditions(const ClusterDescription& cluster,
+                          const archive::RestoreTestSummary& restore_tests) {
   Found found;
   if (cluster.is_removed) {
     // `node_removed`: The node that was asked is no longer a member, so it reports nothing else.
@@ -495,7 +496,7 @@ Conditions FindConditions(const ClusterDescription& cluster, const archive::Tria
     CheckDisk(cluster, node, found);
   }
   CheckArchive(cluster, found);
-  CheckTrials(trials, found);
+  CheckRestoreTests(restore_tests, found);
   CheckPartitions(cluster, /*available=*/true, found);
   CheckLayout(cluster, found);
   return found.Take();

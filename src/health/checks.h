@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "archive/contents/trial_records.h"
+#include "archive/contents/restore_test_records.h"
 #include "cluster/common/condition.h"
 #include "cluster/common/descriptions.h"
 
@@ -12,7 +12,7 @@ namespace quorate::health {
 // Returns the conditions that the nodes have raised, and those that only the whole description shows. The most urgent
 // come first.
 cluster::Conditions FindConditions(const cluster::ClusterDescription& cluster,
-                                   const archive::TrialSummary& trials);
+                                   const archive::RestoreTestSummary& restore_tests);
 
 // Returns Condition::subject for a node.
 std::string SubjectOf(NodeId node);

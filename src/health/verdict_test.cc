@@ -70,7 +70,7 @@ class VerdictTest : public testing::Test {
   cluster::PartitionDescription Judged() const { return Reported().partitions.back(); }
   Json Members() const {
     const cluster::ClusterDescription cluster = Reported();
-    const cluster::Conditions conditions = FindConditions(cluster, trials_);
+    const cluster::Conditions conditions = FindConditions(cluster, restore_tests_);
     Json status = {{"health", DescribeVerdict(cluster, conditions)}};
     AddConditions(cluster, conditions, status);
     return status;
@@ -80,7 +80,7 @@ class VerdictTest : public testing::Test {
   std::string Survived() const { return Members()["health"]["tolerance"]; }
   Texts Codes() const {
     Texts codes;
-    for (const cluster::Condition& one : FindConditions(Reported(), trials_)) {
+    for (const cluster::Condition& one : FindConditions(Reported(), restore_tests_)) {
       EXPECT_FALSE(one.subject.empty() || one.text.empty() || one.remedy.empty()) << one.code;
       codes.push_back(one.code);
     }
@@ -97,7 +97,7 @@ class VerdictTest : public testing::Test {
 
   cluster::ClusterDescription cluster_;
   cluster::NodeReports reports_;
-  archive::TrialSummary trials_;
+  archive::RestoreTestSummary restore_tests_;
 };
 
 TEST_F(VerdictTest, AnyNodeOfAHealthyClusterMayStop) {
@@ -184,8 +184,8 @@ TEST_F(VerdictTest, AReplicaThatIsFarBehindDoesNotCount) {
 
 TEST_F(VerdictTest, FaultsOfTheArchiveAreErrorsButKeepNoNodeFromStopping) {
   report(1).archive.emplace().failing = {{"tool", "no space"}};
-  trials_.failing = {{"art", "a pack is missing"}, {"tool", "the same"}};
-  trials_.not_expired = "no proof";
+  restore_tests_.failing = {{"art", "a pack is missing"}, {"tool", "the same"}};
+  restore_tests_.not_expired = "no proof";
   EXPECT_THAT(Codes(), ElementsAre("archive_failing", "archive_missing", "rehearsal_failed",
                                    "expiry_refused"));
   EXPECT_THAT(Errors(),

@@ -22,7 +22,7 @@
 #include "service/layer.h"
 
 namespace quorate::archive {
-class TrialIndex;
+class RestoreTestIndex;
 }
 
 namespace quorate::http {
@@ -79,7 +79,7 @@ struct HttpDeps {
   std::function<void()> on_scrape{};    // Before the metrics are rendered. May block.
   // For metrics and Runs::kWithoutMajority. Null: the git pool, whose threads a hung disk can hold.
   env::StrandPool* status = nullptr;
-  archive::TrialIndex* trials = nullptr;  // Required if any node writes an archive.
+  archive::RestoreTestIndex* restore_tests = nullptr;  // Required if any node writes an archive.
   // Precedes Node::GiveUp(), after which no transaction begins. May block.
   std::function<void()> before_giving_up = [] {};
 };

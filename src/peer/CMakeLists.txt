@@ -18,7 +18,7 @@ quorate_module(peer
     internal/pem_context.h
     internal/single_calls.h
     internal/socket.h
-    internal/trial.h
+    internal/certificate_probe.h
     links.h
     listen.h
     make_certificates.h
@@ -42,7 +42,7 @@ quorate_module(peer
     internal/pem_context.cc
     internal/single_calls.cc
     internal/socket.cc
-    internal/trial.cc
+    internal/certificate_probe.cc
     listen.cc
     make_certificates.cc
     resolver.cc

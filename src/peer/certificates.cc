@@ -12,8 +12,8 @@
 
 namespace quorate::peer {
 
-Result<bool> Certificates::Load(const Trial& trial) {
-  Result<bool> renewed = Renew(trial);
+Result<bool> Certificates::Load(const Probe& probe) {
+  Result<bool> renewed = Renew(probe);
   if (!renewed && renewed.error().code() == Code::kCancelled) {
     return renewed;
   }
@@ -24,7 +24,7 @@ Result<bool> Certificates::Load(const Trial& trial) {
   return renewed;
 }
 
-Result<bool> Certificates::Renew(const Trial& trial) {
+Result<bool> Certificates::Renew(const Probe& probe) {
   const Texts texts = QUORATE_TRY(Read());
   if (context() != nullptr && texts == in_use_) {
     return false;
@@ -36,8 +36,8 @@ Result<bool> Certificates::Renew(const Trial& trial) {
     if (CheckInUse()) {
       QUORATE_TRY(internal::CheckOwnChain(files_, candidate));
     }
-    if (Status accepted = trial ? trial(candidate) : Ok(); !accepted) {
-      Approach(texts, trial);
+    if (Status accepted = probe ? probe(candidate) : Ok(); !accepted) {
+      Approach(texts, probe);
       return std::move(accepted).error();
     }
   }
@@ -56,7 +56,7 @@ Result<Certificates::Texts> Certificates::Read() const {
 }
 
 // Takes as much of `wanted` as the other nodes accept. They can then take their next step, too.
-void Certificates::Approach(const Texts& wanted, const Trial& trial) {
+void Certificates::Approach(const Texts& wanted, const Probe& probe) {
   const std::string both =
       in_use_.ca.find(wanted.ca) == std::string::npos ? in_use_.ca + "\n" + wanted.ca : in_use_.ca;
   const std::array steps = {Texts{both, wanted.cert, wanted.key},
@@ -70,7 +70,7 @@ void Certificates::Approach(const Texts& wanted, const Trial& trial) {
     }
     const Result<TlsContext> candidate =
         internal::MakeContext(files_, step.ca, step.cert, step.key);
-    if (candidate && trial(*candidate)) {
+    if (candidate && probe(*candidate)) {
       Use(step, *candidate);
       return;
     }

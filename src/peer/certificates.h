@@ -21,12 +21,12 @@ class Certificates {
       : files_(std::move(files)), file_system_(file_system) {}
 
   // Returns an error if another node would refuse connections with `candidate`. Blocks.
-  using Trial = std::function<Status(const TlsContext& candidate)>;
+  using Probe = std::function<Status(const TlsContext& candidate)>;
 
   // Reads the files. Returns whether they changed. After an error, which names the file or the node, the former
   // certificate stays in use. If `trial` refuses the files, the parts of them that it accepts come into use, and a later
   // call continues. Blocks; one call at a time.
-  Result<bool> Load(const Trial& trial = {});
+  Result<bool> Load(const Probe& probe = {});
 
   // Whether a node with the same authorities would accept the certificate in use. REQUIRES: there is a `ca` file.
   Status CheckInUse() const;
@@ -44,9 +44,9 @@ class Certificates {
     bool operator==(const Texts&) const = default;
   };
 
-  Result<bool> Renew(const Trial& trial);
+  Result<bool> Renew(const Probe& probe);
   Result<Texts> Read() const;
-  void Approach(const Texts& wanted, const Trial& trial);
+  void Approach(const Texts& wanted, const Probe& probe);
   void Use(const Texts& texts, const TlsContext& context);
 
   const CertificateFiles files_;

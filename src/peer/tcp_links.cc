@@ -10,10 +10,10 @@
 #include "base/mutex.h"
 #include "env/posix/thread_pool.h"
 #include "env/thread.h"
+#include "peer/internal/certificate_probe.h"
 #include "peer/internal/listener.h"
 #include "peer/internal/other_node.h"
 #include "peer/internal/single_calls.h"
-#include "peer/internal/trial.h"
 
 namespace quorate::peer {
 

@@ -38,7 +38,7 @@ quorate_module(server COLD
     data/private_directory.h
     data/restore_mark.h
     data/stopped_node.h
-    data/trial_process.h
+    data/restore_test_process.h
     data/unsynced_store.h
     data/unused_directory.h
     process/executor.h
@@ -81,7 +81,7 @@ quorate_module(server COLD
     data/local_node.cc
     data/private_directory.cc
     data/restore_mark.cc
-    data/trial_process.cc
+    data/restore_test_process.cc
     data/unused_directory.cc
     process/executor.cc
     process/file_limit.cc

@@ -3,7 +3,7 @@
 #include "git/rules/pattern_process.h"
 #include "gitlab/lfs_filter.h"
 #include "server/command_line.h"
-#include "server/data/trial_process.h"
+#include "server/data/restore_test_process.h"
 #include "server/process/notify.h"
 #include "service/read/markdown_process.h"
 
@@ -19,8 +19,8 @@ int main(int argc, char** argv) {
   if (argc == 2 && argv[1] == quorate::gitlab::kLfsFilterArgument) {
     return quorate::gitlab::RunLfsFilter();
   }
-  if (argc == 2 && argv[1] == quorate::server::kTrialProcessArgument) {
-    return quorate::server::RunTrialProcess();
+  if (argc == 2 && argv[1] == quorate::server::kRestoreTestProcessArgument) {
+    return quorate::server::RunRestoreTestProcess();
   }
   if (argc == 2 && argv[1] == quorate::service::kMarkdownProcessArgument) {
     return quorate::service::RunMarkdownProcess();

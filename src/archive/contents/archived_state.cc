@@ -80,14 +80,14 @@ Result<bool> LacksPack(const ArchiveFiles& files, PartitionId partition, const S
 }
 
 // Two servers that continue one timeline may each have written a segment with the same range.
-Result<std::vector<ChangeMark>> ReadContested(const ArchiveFiles& files, PartitionId partition,
-                                              const std::vector<SegmentName>& segments,
-                                              const std::optional<Contest>& contest) {
+Result<std::vector<ChangeMark>> ReadConflicts(
+    const ArchiveFiles& files, PartitionId partition, const std::vector<SegmentName>& segments,
+    const std::optional<WriterConflict>& writer_conflict) {
   std::vector<ChangeMark> marks;
   bool remembers = false;
   for (const SegmentName& name : segments) {
     if (const std::optional<Tip> tip =
-            contest && contest->Covers(name)
+            writer_conflict && writer_conflict->Covers(name)
                 ? QUORATE_TRY(ReadTip(files, partition, name, {}, remembers))
                 : std::nullopt) {
       marks.push_back(tip->mark());
@@ -152,7 +152,8 @@ Result<bool> Tip::OmitsChangeOf(const cluster::StoredRepository& stored) const {
 }
 
 Result<ArchivedState> ArchivedState::Read(const ArchiveFiles& files, PartitionId partition,
-                                          const std::optional<Contest>& contest, TipMemory memory) {
+                                          const std::optional<WriterConflict>& writer_conflict,
+                                          TipMemory memory) {
   const std::vector<ListedFile> folder = QUORATE_TRY(files.List(FolderOf(partition)));
   const Timelines timelines = TimelinesOf(folder);
   ArchivedState archived_state;
@@ -178,13 +179,14 @@ Result<ArchivedState> ArchivedState::Read(const ArchiveFiles& files, PartitionId
       archived_state.is_damaged_ || QUORATE_TRY(LacksPack(files, partition, chain, folder,
                                                           archived_state.tip_, memory, remembers));
   archived_state.chain_length_ = chain.size();
-  archived_state.contest_ = contest;
-  archived_state.contested_ = QUORATE_TRY(ReadContested(files, partition, segments, contest));
-  archived_state.is_all_contested_ = archived_state.contested_.size() == segments.size();
+  archived_state.writer_conflict_ = writer_conflict;
+  archived_state.in_conflict_ =
+      QUORATE_TRY(ReadConflicts(files, partition, segments, writer_conflict));
+  archived_state.has_conflict_in_all_ = archived_state.in_conflict_.size() == segments.size();
   // A repository may meet foreign changes, and begin a timeline, before the second writer is known.
-  archived_state.begins_too_late_ = contest && !archived_state.contested_.empty() &&
+  archived_state.begins_too_late_ = writer_conflict && !archived_state.in_conflict_.empty() &&
                                     archived_state.newest_ &&
-                                    archived_state.newest_->head.since > contest->from;
+                                    archived_state.newest_->head.since > writer_conflict->from;
   if (chain.size() > 0) {
     const std::optional<Tip> start =
         chain.size() == 1
@@ -242,7 +244,7 @@ Result<bool> ArchivedState::Fits(const cluster::StoredRepository& stored) const 
   if (!newest_ || QUORATE_INJECTED(cluster::injected_bugs, continue_any_archive)) {
     return !is_damaged_;
   }
-  for (const ChangeMark& mark : contested_) {
+  for (const ChangeMark& mark : in_conflict_) {
     if (!QUORATE_TRY(mark.IsIn(stored))) {
       return false;
     }
@@ -251,14 +253,14 @@ Result<bool> ArchivedState::Fits(const cluster::StoredRepository& stored) const 
          QUORATE_TRY(newest_->mark().IsIn(stored)) && !QUORATE_TRY(newest_->OmitsChangeOf(stored));
 }
 
-bool ArchivedState::IsAllContested(const cluster::StoredRepository& stored) const {
-  return is_all_contested_ && newest_ && newest_->head.IsOf(stored.name, stored.identity);
+bool ArchivedState::HasConflictInAll(const cluster::StoredRepository& stored) const {
+  return has_conflict_in_all_ && newest_ && newest_->head.IsOf(stored.name, stored.identity);
 }
 
 void ArchivedState::BeginTimeline() {
   ArchivedState next;
   next.timeline_ = timeline_ + 1;
-  next.contest_ = contest_;
+  next.writer_conflict_ = writer_conflict_;
   *this = std::move(next);
 }
 

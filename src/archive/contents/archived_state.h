@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "archive/contents/contest.h"
+#include "archive/contents/writer_conflict.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/segment.h"
 #include "base/digest.h"
@@ -80,7 +80,8 @@ class ArchivedState {
  public:
   // Lists the folder, and reads the newest segment and those of the time of `contest`.
   static Result<ArchivedState> Read(const ArchiveFiles& files, PartitionId partition,
-                                    const std::optional<Contest>& contest, TipMemory memory = {});
+                                    const std::optional<WriterConflict>& writer_conflict,
+                                    TipMemory memory = {});
 
   // Also looks for the LFS files of the chain, which takes a listing for each. Returns whether one is missing. Then the
   // timeline no longer fits.
@@ -91,7 +92,7 @@ class ArchivedState {
   // answer counts if the snapshot has all that was committed when Read() returned.
   Result<bool> Fits(const cluster::StoredRepository& stored) const;
   // Whether the newest timeline is of this repository, and a second writer may have written all of it.
-  bool IsAllContested(const cluster::StoredRepository& stored) const;
+  bool HasConflictInAll(const cluster::StoredRepository& stored) const;
   // The next segment begins a new timeline, with the first change.
   void BeginTimeline();
   void Add(Tip tip);
@@ -99,7 +100,7 @@ class ArchivedState {
   // A segment was taken from the memory instead of being read.
   bool is_remembered() const { return is_remembered_; }
   std::uint32_t timeline() const { return timeline_; }
-  const std::optional<Contest>& contest() const { return contest_; }
+  const std::optional<WriterConflict>& writer_conflict() const { return writer_conflict_; }
   // The last segment that a restore can reach; nothing: there is none.
   const std::optional<Tip>& tip() const { return tip_; }
   Lsn archived() const { return tip_ ? tip_->lsn() : Lsn{}; }
@@ -121,12 +122,12 @@ class ArchivedState {
   std::optional<Tip> newest_;  // Differs from tip_ if a segment is missing.
   std::optional<Tip> tip_;
   std::vector<SharedPack> needs_;
-  std::optional<Contest> contest_;
+  std::optional<WriterConflict> writer_conflict_;
   std::vector<ChangeMark>
-      contested_;  // The ends of the segments that another server may have written.
+      in_conflict_;  // The ends of the segments that another server may have written.
   bool is_damaged_ = false;
   bool is_remembered_ = false;
-  bool is_all_contested_ = false;
+  bool has_conflict_in_all_ = false;
   bool begins_too_late_ =
       false;  // A restore to an earlier moment may get a second writer's changes.
   std::size_t chain_length_ = 0;

@@ -156,9 +156,10 @@ Status TakeRightsAfterGap(const ArchiveFiles& files, const ManifestFileName& nex
   return Ok();
 }
 
-std::optional<Contest> FindContest(const ServerRecords& records, const std::string& archive) {
-  const auto found = records.find(ContestKeyOf(archive));
-  return found == records.end() ? std::nullopt : Contest::Decode(found->second);
+std::optional<WriterConflict> FindWriterConflict(const ServerRecords& records,
+                                                 const std::string& archive) {
+  const auto found = records.find(WriterConflictKeyOf(archive));
+  return found == records.end() ? std::nullopt : WriterConflict::Decode(found->second);
 }
 
 std::vector<git::ObjectId> FindPurged(const ServerRecords& records,
@@ -319,7 +320,7 @@ Result<Contents> ReadFiltered(const ArchiveFiles& files, const Until& until, Unl
                             : ArchivedPosition::Decode(recorded->second);
     archived.position =
         archived.position && archived.position->archive == id ? archived.position : std::nullopt;
-    archived.contest = FindContest(is_newest ? server.records : newest, id);
+    archived.writer_conflict = FindWriterConflict(is_newest ? server.records : newest, id);
     archived.awaited = FindAwaited(server.records, archived.partition);
     archived.purged = FindPurged(server.records, archived);
     std::ranges::copy(FindPurged(newest, archived), std::back_inserter(archived.purged));

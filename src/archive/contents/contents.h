@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "archive/contents/awaited.h"
-#include "archive/contents/contest.h"
 #include "archive/contents/dating.h"
 #include "archive/contents/positions.h"
+#include "archive/contents/writer_conflict.h"
 #include "archive/format/archive_files.h"
 #include "archive/format/segment.h"
 #include "archive/format/server_records.h"
@@ -52,7 +52,7 @@ struct ArchivedRepository {
       purged_lfs_files{};             // The same, with the time of the last purge.
   std::set<git::ObjectId> refused{};  // The newest purge list, with those of its origins.
   PartitionId family{};  // The first repository from which it was forked or restored, or itself.
-  std::optional<Contest> contest{};  // The last one that the manifests know.
+  std::optional<WriterConflict> writer_conflict{};  // The last one that the manifests know.
   std::string
       displaced_from{};  // Not empty: another repository has this name, and `name` is a spare one.
   std::vector<std::string> displaced{};  // The spare names of the others that claim `name`.

@@ -6,7 +6,7 @@
 #include "archive/contents/awaited.h"
 #include "archive/contents/positions.h"
 #include "archive/contents/purge_records.h"
-#include "archive/contents/trial_records.h"
+#include "archive/contents/restore_test_records.h"
 #include "archive/format/server_records.h"
 #include "cluster/meta/catalog_record.h"
 
@@ -18,7 +18,7 @@ std::optional<PartitionId> PartitionOfKey(std::string_view key, std::string_view
     return record ? std::optional(record->partition) : std::nullopt;
   }
   for (const std::string_view prefix :
-       {kPositionKeys, kRehearsalKeys, kAwaitedKeys, kPurgeKeys, kPurgeListKeys}) {
+       {kPositionKeys, kRestoreTestKeys, kAwaitedKeys, kPurgeKeys, kPurgeListKeys}) {
     if (key.starts_with(prefix)) {
       key.remove_prefix(prefix.size());
       const auto number = ParseNumber<std::uint64_t>(key.substr(0, key.find('/')));

@@ -125,7 +125,7 @@ class TimelineChooser {
   Result<bool> IsOfSecondWriter(SegmentNames names) const {
     const std::optional<ArchivedPosition>& position = archived_.position;
     const SegmentName first = std::ranges::min(names, {}, &SegmentName::written);
-    if (!archived_.contest || !archived_.contest->Covers(first) || !position ||
+    if (!archived_.writer_conflict || !archived_.writer_conflict->Covers(first) || !position ||
         position->segment.timeline >= first.timeline ||
         !timelines_.contains(position->segment.timeline)) {
       return false;
@@ -260,9 +260,10 @@ Result<std::int64_t> FindSince(const ArchiveFiles& files, const cluster::StoredR
   for (auto former = timelines.rbegin(); former != timelines.rend(); ++former) {
     const SegmentNames& names = former->second;
     // What a second writer has added was never this repository's history.
-    if (const std::optional<Contest>& contest = archived_state.contest();
-        contest && std::ranges::any_of(names, std::bind_front(&Contest::Covers, *contest))) {
-      latest = std::min(latest, contest->from);
+    if (const std::optional<WriterConflict>& writer_conflict = archived_state.writer_conflict();
+        writer_conflict &&
+        std::ranges::any_of(names, std::bind_front(&WriterConflict::Covers, *writer_conflict))) {
+      latest = std::min(latest, writer_conflict->from);
     }
     const std::optional<Segment> readable =
         QUORATE_TRY(ReadAnySegment(files, stored.partition, names));

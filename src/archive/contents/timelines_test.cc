@@ -3,9 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "archive/contents/contest.h"
 #include "archive/contents/positions.h"
-#include "archive/contents/trial_records.h"
+#include "archive/contents/restore_test_records.h"
+#include "archive/contents/writer_conflict.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
 
@@ -63,9 +63,10 @@ TEST_F(TimelinesTest, OneThatBeganBeforeASecondWriterWasKnownIsReplaced) {
   Start();
   ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
   txn::TransactionManager& meta = world_.node->meta();
-  const Contest contest{.state = Contest::State::kOver, .from = from, .until = Now() + 600'000'000};
-  const std::string key = ContestKeyOf(FindArchiveId(*meta.LocalSnapshot()).value());
-  ASSERT_TRUE(CommitKeys(meta, {{key, contest.Encode()}}, {}));
+  const WriterConflict writer_conflict{
+      .state = WriterConflict::State::kOver, .from = from, .until = Now() + 600'000'000};
+  const std::string key = WriterConflictKeyOf(FindArchiveId(*meta.LocalSnapshot()).value());
+  ASSERT_TRUE(CommitKeys(meta, {{key, writer_conflict.Encode()}}, {}));
   ASSERT_TRUE(txn::AwaitSnapshot(meta));
   Finish();
 

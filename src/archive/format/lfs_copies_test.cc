@@ -164,7 +164,7 @@ class LfsArchiveTest : public OneRepositoryFixture {
   // Leaves a copy that no segment needs.
   void PlaceUnneeded(const std::string& bytes) { ASSERT_TRUE(files_.Write(CopyOf(bytes), bytes)); }
 
-  const ExpiryWitnesses witnesses_{.trial = NewTrial()};
+  const ExpiryWitnesses witnesses_{.restore_test = NewRestoreTestRunner()};
 };
 
 TEST_F(LfsArchiveTest, EachMomentHasItsFilesAndLocks) {

@@ -218,11 +218,11 @@ class Restorer {
     // An incomplete repository is served too, so it must not have purged objects either.
     QUORATE_TRY(replay_.AddLastConsumers());
     QUORATE_TRY(replay_.Flush());
-    if (options_.is_trial) {
+    if (options_.is_restore_test) {
       const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
       restored_.state = QUORATE_TRY(DigestOfRestored(snapshot, repository_.id()));
     }
-    const bool is_served = !options_.keeps_all_objects && !options_.is_trial;
+    const bool is_served = !options_.keeps_all_objects && !options_.is_restore_test;
     if (is_served) {
       later_.restored = at();
       QUORATE_TRY(RepeatLaterRules(files_, archived_, later_, options_.revives_access, repository_,
@@ -243,7 +243,7 @@ class Restorer {
     QUORATE_TRY(options_.refuses_pushes ? Mark(kPurgingKey, std::nullopt) : Ok());
     const Status files = lfs_.Report();
     QUORATE_TRY(applied ? files : applied);
-    return options_.is_trial ? CheckResult() : Ok();
+    return options_.is_restore_test ? CheckResult() : Ok();
   }
 
   // An id of SHA-256 may name an LFS file that was uploaded again, and a later time would purge that once more.

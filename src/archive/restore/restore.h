@@ -40,7 +40,7 @@ struct RestoreOptions {
   // The node's archiver may copy purged objects before the restore has removed them, so their purges are recorded again.
   bool is_archived_meanwhile = false;
   // The result is thrown away (trial.h). Git then checks its packs and their connectivity, and its LFS files are hashed.
-  bool is_trial = false;
+  bool is_restore_test = false;
   // The result keeps purged objects and those of its origin. For a caller that serves nothing, and leaves them out itself.
   bool keeps_all_objects = false;
   // The repository keeps the hideRefs and protect.* of the moment, even if they were tightened later.

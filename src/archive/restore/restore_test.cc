@@ -409,11 +409,11 @@ TEST_F(RestoreTest, ARefusalOrALostMountIsNoDamage) {
 
   // A rehearsal is postponed, and expiry proves nothing.
   Restore({.lsn = Lsn{1}});
-  TrialRequest request;
+  RestoreTestRequest request;
   request.repository = ReadContents(files_, {}).value().repositories.front();
-  const Result<TrialReport> trial =
-      RunTrial(refused, request, *Restoration().node, [](std::size_t) { return Ok(); });
-  EXPECT_EQ(trial.error().code(), Code::kInvalidArgument);
+  const Result<RestoreTestReport> restore_test =
+      RunRestoreTest(refused, request, *Restoration().node, [](std::size_t) { return Ok(); });
+  EXPECT_EQ(restore_test.error().code(), Code::kInvalidArgument);
 }
 
 TEST_F(RestoreTest, EachFileThatIsMissingOrChangedIsNamed) {

@@ -62,7 +62,7 @@ class ArchiveFixture : public ::testing::Test {
     EXPECT_TRUE(CommitKeys(world_.node->meta(), {{"test/starts", std::to_string(++starts_)}}, {}));
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta(), {}));
     Archiver::Deps deps = DepsOf(world_, pool_);
-    deps.trial = NewTrial();
+    deps.restore_test = NewRestoreTestRunner();
     archiver_.emplace(
         ArchiveFiles(std::make_unique<Folder>(target_, files != nullptr ? *files : world_.files)),
         keep, deps);
@@ -185,17 +185,18 @@ class ArchiveFixture : public ::testing::Test {
   }
 
   // In this process. Opening a node takes longer than a trial, so the calls of one share it.
-  Trial NewTrial() {
+  RestoreTestRunner NewRestoreTestRunner() {
     const std::string data = folder_.path() + "/scratch-" + std::to_string(++restores_);
     return [this, data, scratch = std::shared_ptr<cluster::World>()](
-               const TrialRequest& request) mutable -> Result<TrialReport> {
+               const RestoreTestRequest& request) mutable -> Result<RestoreTestReport> {
       if (scratch == nullptr) {
         scratch = std::make_shared<cluster::World>(data, cluster::LogMode::kRaft, 4);
         scratch->launcher = &launcher_;
         QUORATE_TRY(scratch->Open());
       }
-      Result<TrialReport> report = RunTrial(files_, TrialRequest::Decode(request.Encode()).value(),
-                                            *scratch->node, [](std::size_t) { return Ok(); });
+      Result<RestoreTestReport> report =
+          RunRestoreTest(files_, RestoreTestRequest::Decode(request.Encode()).value(),
+                         *scratch->node, [](std::size_t) { return Ok(); });
       EXPECT_TRUE(scratch->Delete(request.repository.name));
       return report;
     };

@@ -68,13 +68,13 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
                  .random = deps.random,
                  .logger = deps.logger,
                  .cancelled = cancelled_.get_token()}),
-      tenure_({.files = files_,
-               .identity = identity_,
-               .metadata = deps.node.metadata(),
-               .clock = deps.clock,
-               .logger = deps.logger,
-               .cancelled = cancelled_.get_token()}),
-      server_({.tenure = tenure_,
+      writer_epoch_({.files = files_,
+                     .identity = identity_,
+                     .metadata = deps.node.metadata(),
+                     .clock = deps.clock,
+                     .logger = deps.logger,
+                     .cancelled = cancelled_.get_token()}),
+      server_({.writer_epoch = writer_epoch_,
                .metadata = deps.node.metadata(),
                .repositories = deps.node.repositories(),
                .clock = deps.clock,
@@ -85,8 +85,8 @@ Archiver::Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& de
                      .clock = deps.clock,
                      .logger = deps.logger,
                      .metrics = deps.metrics,
-                     .trial = deps.trial,
-                     .confirm_alone = [this] { return tenure_.ConfirmAlone(); },
+                     .restore_test = deps.restore_test,
+                     .confirm_alone = [this] { return writer_epoch_.ConfirmAlone(); },
                      .cancelled = cancelled_.get_token()}),
       strand_(deps.pool.NewStrand()),
       known_at_(begun_) {
@@ -283,7 +283,7 @@ Status Archiver::NoticeRenewals() {
 // Another server may have written or deleted files of any repository, so no position can be trusted.
 Status Archiver::NoticeWriters() {
   const Writers writers = QUORATE_TRY(ReadWriters());
-  yielded_ = writers.Has(Contest::State::kYielded);
+  yielded_ = writers.Has(WriterConflict::State::kYielded);
   // A node that starts cannot know whether it has compared its replicas since the timeline began.
   const bool is_recent =
       !deps_.node.wall_clock().HasPassed(writers.timeline_begun, SweepInterval({}));
@@ -295,13 +295,13 @@ Status Archiver::NoticeWriters() {
     const MutexLock lock(mutex_);
     writers_ = writers;
   }
-  Note(kWriters, writers.contest ? writers.contest->Describe() : Ok());
+  Note(kWriters, writers.writer_conflict ? writers.writer_conflict->Describe() : Ok());
   return Ok();
 }
 
 bool Archiver::HasNoticed(const Writers& writers) const {
   const MutexLock lock(mutex_);
-  return writers.contest == writers_.contest &&
+  return writers.writer_conflict == writers_.writer_conflict &&
          writers.timeline.value_or(1) == writers_.timeline.value_or(1);
 }
 
@@ -454,7 +454,7 @@ void Archiver::Control() {
   }
   if (usable_) {
     Note(kServer, CatchExceptions([this, last]() -> Status {
-           QUORATE_TRY(tenure_.Watch(last && !watched_last_));
+           QUORATE_TRY(writer_epoch_.Watch(last && !watched_last_));
            QUORATE_TRY(server_.Flush());
            return wants_listed_.exchange(false) ? listed_.Update(files_, WallMicros()) : Ok();
          }));
@@ -531,7 +531,7 @@ void Archiver::BeginExpiry() {
     return;
   }
   const Result<bool> is_due = CatchExceptions([this] { return expiry_.IsDue(); });
-  if (!is_due || !*is_due || distrusts_ || !tenure_.SeemsAlone()) {
+  if (!is_due || !*is_due || distrusts_ || !writer_epoch_.SeemsAlone()) {
     return;
   }
   expires_ = true;

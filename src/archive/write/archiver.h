@@ -29,12 +29,12 @@
 #include "archive/contents/identity.h"
 #include "archive/contents/positions.h"
 #include "archive/format/archive_files.h"
-#include "archive/restore/trial.h"
+#include "archive/restore/test_restore.h"
 #include "archive/write/expiry_job.h"
 #include "archive/write/listed_partitions.h"
 #include "archive/write/renew.h"
 #include "archive/write/server_writer.h"
-#include "archive/write/tenure.h"
+#include "archive/write/writer_epoch.h"
 #include "base/mutex.h"
 #include "cluster/meta/key_watch.h"
 #include "cluster/node.h"
@@ -62,7 +62,7 @@ class Archiver {
     env::Random& random;
     env::Logger& logger;
     env::Metrics& metrics;
-    Trial trial{};  // For expiry. Required with a retention time.
+    RestoreTestRunner restore_test{};  // For expiry. Required with a retention time.
   };
   // `keep` is the retention time; 0: nothing is ever deleted.
   Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps);
@@ -184,7 +184,7 @@ class Archiver {
   env::Counter& segments_;
   std::stop_source cancelled_;
   ArchiveIdentity identity_;
-  Tenure tenure_;
+  WriterEpoch writer_epoch_;
   ServerWriter server_;
   ListedPartitions listed_;  // The control task updates it when a deletion asks.
   ExpiryJob

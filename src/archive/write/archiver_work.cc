@@ -199,7 +199,7 @@ Result<bool> Archiver::NeedsOpening(const cluster::StoredRepository& stored, Ent
   }
   QUORATE_TRY(Poll(stored, work, work.compares ? std::chrono::seconds(0) : kTipsTrustedFor));
   if (!QUORATE_TRY(work.archived_state->Fits(stored))) {
-    return work.must_open || work.archived_state->IsAllContested(stored) ||
+    return work.must_open || work.archived_state->HasConflictInAll(stored) ||
            QUORATE_TRY(HasChangeAfter(stored, Lsn{}));
   }
   QUORATE_TRY(NoteArchived(stored, work));
@@ -223,10 +223,10 @@ Status Archiver::Poll(const cluster::StoredRepository& stored, Entry& work,
   if (!keeps_up_) {
     QUORATE_TRY(files_.RemoveUnfinished(FolderOf(stored.partition)));
   }
-  const std::optional<Contest> contest = QUORATE_TRY(ReadWriters()).contest;
+  const std::optional<WriterConflict> writer_conflict = QUORATE_TRY(ReadWriters()).writer_conflict;
   const TipMemory memory{.known = &known_tips_, .now = Now(), .trusted_for = trusted_for};
   work.archived_state = std::make_shared<ArchivedState>(
-      QUORATE_TRY(ArchivedState::Read(files_, stored.partition, contest, memory)));
+      QUORATE_TRY(ArchivedState::Read(files_, stored.partition, writer_conflict, memory)));
   work.term = term;
   // A missing LFS file must be found again if the new timeline cannot be written now.
   work.compares =
@@ -256,14 +256,14 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
   work.term = work.led ? work.term : stored.snapshot.position().term;
   work.must_open = false;
   // An empty repository displaces only a second writer's history. After a recovery the archive may be its only copy.
-  if (archived_state.IsAllContested(stored) && !QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
+  if (archived_state.HasConflictInAll(stored) && !QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
     QUORATE_TRY(CommitNeutralChanges(*repository, cancelled_.get_token()));
     return Next::kAtOnce;
   }
   if (!QUORATE_TRY(archived_state.Fits(stored)) && QUORATE_TRY(HasChangeAfter(stored, Lsn{}))) {
     work.lag = QUORATE_TRY(Measure(stored, Lsn{}));
     // If this server is a copy, the original learns of it by its manifest.
-    if (deps_.node.meta().status().leading && !tenure_.is_announced()) {
+    if (deps_.node.meta().status().leading && !writer_epoch_.is_announced()) {
       return Next::kLater;
     }
     archived_state.BeginTimeline();

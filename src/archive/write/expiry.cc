@@ -358,8 +358,8 @@ class ExpiryPlanner {
     if (!QUORATE_TRY(progress_.may_try(partition))) {
       return false;
     }
-    Result<std::set<std::string>> used =
-        ProveRestorable(files_, partition, start, timelines.at(start.timeline), witnesses_.trial);
+    Result<std::set<std::string>> used = ProveRestorable(
+        files_, partition, start, timelines.at(start.timeline), witnesses_.restore_test);
     if (used) {
       needed_.merge(*used);
       return true;
@@ -382,8 +382,8 @@ class ExpiryPlanner {
     if (newest.size() == 0 || newest.segments().front().written < cured_from) {
       return NoteUnproven(partition, damage);
     }
-    const auto cured =
-        ProveRestorable(files_, partition, newest.segments().front(), names, witnesses_.trial);
+    const auto cured = ProveRestorable(files_, partition, newest.segments().front(), names,
+                                       witnesses_.restore_test);
     return cured ? Ok() : NoteUnproven(partition, cured.error());
   }
 

@@ -20,7 +20,7 @@
 
 #include "archive/format/archive_files.h"
 #include "archive/format/server_records.h"
-#include "archive/restore/trial.h"
+#include "archive/restore/test_restore.h"
 #include "base/result.h"
 #include "env/clock.h"
 
@@ -33,7 +33,7 @@ Result<std::chrono::seconds> ParseKeep(std::string_view text);
 std::chrono::seconds SweepInterval(std::chrono::seconds keep);
 
 struct ExpiryWitnesses {
-  Trial trial;
+  RestoreTestRunner restore_test;
   // Whether the server has this repository now. Null: there is no server, and only the manifests know.
   std::function<bool(PartitionId)> is_live{};
   // Runs before each batch of deletions, because the trials may take hours.

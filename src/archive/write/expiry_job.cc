@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "archive/contents/positions.h"
-#include "archive/contents/trial_records.h"
+#include "archive/contents/restore_test_records.h"
 #include "archive/format/words.h"
 #include "archive/write/expiry.h"
 #include "base/catch_exceptions.h"
@@ -136,7 +136,7 @@ Status ExpiryJob::RunPass() {
                                 },
                                 .on_end = [&] { return RecordPass({.due = pass.due}); }};
   const ExpiryWitnesses witnesses{
-      .trial = deps_.trial,
+      .restore_test = deps_.restore_test,
       .is_live = [this](PartitionId id) { return deps_.metadata.catalog.FindName(id).has_value(); },
       .confirm = deps_.confirm_alone};
   std::size_t deleted = 0;

@@ -15,7 +15,7 @@
 
 #include "archive/contents/identity.h"
 #include "archive/format/archive_files.h"
-#include "archive/restore/trial.h"
+#include "archive/restore/test_restore.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/metadata.h"
@@ -35,8 +35,8 @@ class ExpiryJob {
     const env::Clock& clock;
     env::Logger& logger;
     env::Metrics& metrics;
-    Trial trial;
-    std::function<Status()> confirm_alone;  // Tenure::ConfirmAlone()
+    RestoreTestRunner restore_test;
+    std::function<Status()> confirm_alone;  // WriterEpoch::ConfirmAlone()
     std::stop_token cancelled;
   };
   // `keep` is the retention time; 0: it is never due.

@@ -44,8 +44,8 @@ Result<ArchivedRepository> ReadStart(const ArchiveFiles& files, PartitionId part
 Result<std::set<std::string>> ProveRestorable(const ArchiveFiles& files, PartitionId partition,
                                               const SegmentName& start,
                                               const std::vector<SegmentName>& timeline,
-                                              const Trial& trial) {
-  TrialRequest request;
+                                              const RestoreTestRunner& restore_test) {
+  RestoreTestRequest request;
   request.repository = QUORATE_TRY(ReadStart(files, partition, start));
   // A later base, or a joint segment across this one, would let the restore go round it.
   request.segments = {start};
@@ -54,7 +54,7 @@ Result<std::set<std::string>> ProveRestorable(const ArchiveFiles& files, Partiti
                          return name.kind == SegmentName::Kind::kChanges &&
                                 (!start.is_base() || name.range.after >= start.range.last);
                        });
-  TrialReport report = QUORATE_TRY(trial(request));
+  RestoreTestReport report = QUORATE_TRY(restore_test(request));
   // A writer leaves out the digest until it has caught up.
   if (report.compared < start.range.last) {
     return Damaged(FolderOf(partition) + start.ToString(), "its timeline is unfinished");

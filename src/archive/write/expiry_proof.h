@@ -7,7 +7,7 @@
 
 #include "archive/format/archive_files.h"
 #include "archive/format/segment.h"
-#include "archive/restore/trial.h"
+#include "archive/restore/test_restore.h"
 #include "base/result.h"
 
 namespace quorate::archive {
@@ -18,6 +18,6 @@ namespace quorate::archive {
 Result<std::set<std::string>> ProveRestorable(const ArchiveFiles& files, PartitionId partition,
                                               const SegmentName& start,
                                               const std::vector<SegmentName>& timeline,
-                                              const Trial& trial);
+                                              const RestoreTestRunner& restore_test);
 
 }  // namespace quorate::archive

@@ -5,8 +5,8 @@
 
 #include "archive/contents/dating.h"
 #include "archive/contents/inventory.h"
-#include "archive/contents/trial_index.h"
-#include "archive/contents/trial_records.h"
+#include "archive/contents/restore_test_index.h"
+#include "archive/contents/restore_test_records.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
 #include "cluster/cluster_admin.h"
@@ -69,7 +69,7 @@ class ExpiryTest : public ArchiveFixture {
     return repository->partition();
   }
 
-  ExpiryWitnesses witnesses_{.trial = NewTrial()};
+  ExpiryWitnesses witnesses_{.restore_test = NewRestoreTestRunner()};
   int day_ = 0;
 };
 
@@ -183,7 +183,9 @@ TEST_F(ExpiryTest, ABaseMustAgreeWithTheSegmentThatItReplaces) {
 
 TEST_F(ExpiryTest, ABaseThatDoesNotFitReplacesNothing) {
   const PartitionId partition = ArchiveWithBase("a");
-  witnesses_.trial = [](const TrialRequest&) { return Error(Code::kResourceExhausted, "no room"); };
+  witnesses_.restore_test = [](const RestoreTestRequest&) {
+    return Error(Code::kResourceExhausted, "no room");
+  };
   ExpectRefusal(partition, "a: no room");
 }
 
@@ -276,11 +278,13 @@ TEST_F(ExpiryTest, AnInterruptedRunKeepsItsProofsAndNoRepositoryHoldsUpAnother) 
   std::map<std::string, Code> failing = {{"away", Code::kUnavailable}, {"last", Code::kCancelled}};
   std::vector<std::string> tried;
   cluster::SetClock clock;
-  const ExpiryWitnesses slow{.trial = [&](const TrialRequest& request) -> Result<TrialReport> {
-    clock.passed = clock.passed.load() + std::chrono::hours(1);
-    const std::string& name = tried.emplace_back(request.repository.name);
-    return failing.contains(name) ? Error(failing.at(name), "as told") : witnesses_.trial(request);
-  }};
+  const ExpiryWitnesses slow{
+      .restore_test = [&](const RestoreTestRequest& request) -> Result<RestoreTestReport> {
+        clock.passed = clock.passed.load() + std::chrono::hours(1);
+        const std::string& name = tried.emplace_back(request.repository.name);
+        return failing.contains(name) ? Error(failing.at(name), "as told")
+                                      : witnesses_.restore_test(request);
+      }};
   const auto run = [&] {
     return archive::Expire(files_, kKeep, slow, clock, [](const ListedFile&) {});
   };
@@ -631,21 +635,22 @@ class ExpiryJobTest : public ExpiryTest {
     ASSERT_TRUE(identity_->Check());
     job_ = std::make_unique<ExpiryJob>(
         kKeep,
-        ExpiryJob::Deps{.files = files_,
-                        .identity = *identity_,
-                        .metadata = world_.node->metadata(),
-                        .clock = uptime_,
-                        .logger = world_.logger,
-                        .metrics = world_.metrics,
-                        .trial = [this](const TrialRequest& request) { return Try(request); },
-                        .confirm_alone = [] { return Ok(); },
-                        .cancelled = {}});
+        ExpiryJob::Deps{
+            .files = files_,
+            .identity = *identity_,
+            .metadata = world_.node->metadata(),
+            .clock = uptime_,
+            .logger = world_.logger,
+            .metrics = world_.metrics,
+            .restore_test = [this](const RestoreTestRequest& request) { return Try(request); },
+            .confirm_alone = [] { return Ok(); },
+            .cancelled = {}});
     uptime_.now += std::chrono::minutes(1);
   }
-  Result<TrialReport> Try(const TrialRequest& request) {
+  Result<RestoreTestReport> Try(const RestoreTestRequest& request) {
     const std::string& name = tried_.emplace_back(request.repository.name);
     return failing_.contains(name) ? Error(failing_.at(name), "as told")
-                                   : witnesses_.trial(request);
+                                   : witnesses_.restore_test(request);
   }
   bool IsOverdue() {
     EXPECT_TRUE(job_->SetMetric());
@@ -692,7 +697,7 @@ TEST_F(ExpiryJobTest, APassContinuesAcrossRestarts) {
 
   EXPECT_THAT(tried_, ElementsAre("refused", "endless", "endless", "last"));
   EXPECT_EQ(FilesOf(last, ".pack").size(), 1U);
-  EXPECT_THAT(TrialIndex(world_.node->metadata()).Summarize({})->not_expired,
+  EXPECT_THAT(RestoreTestIndex(world_.node->metadata()).Summarize({})->not_expired,
               HasSubstr("refused: as told"));
   EXPECT_FALSE(IsOverdue());
 }

@@ -7,7 +7,7 @@
 
 #include "archive/contents/awaited.h"
 #include "archive/contents/contents.h"
-#include "archive/contents/trial_index.h"
+#include "archive/contents/restore_test_index.h"
 #include "archive/storage/folder.h"
 #include "archive/write/listed_partitions.h"
 #include "archive/write/server_writer.h"
@@ -20,18 +20,18 @@
 namespace quorate::archive {
 namespace {
 
-// What an Archiver and a Rehearser keep of the meta partition.
+// What an Archiver and a RestoreTester keep of the meta partition.
 struct KeyFollowers {
   KeyFollowers(cluster::World& world, ArchiveFiles& files)
       : identity({files, *world.node, world.random, world.logger, {}}),
-        tenure({files, identity, *world.node, world.clock, world.logger, {}}),
-        writer({tenure, *world.node, world.clock, {}}),
-        trials(*world.node) {}
+        writer_epoch({files, identity, *world.node, world.clock, world.logger, {}}),
+        writer({writer_epoch, *world.node, world.clock, {}}),
+        restore_tests(*world.node) {}
 
   ArchiveIdentity identity;
-  Tenure tenure;
+  WriterEpoch writer_epoch;
   ServerWriter writer;
-  TrialIndex trials;
+  RestoreTestIndex restore_tests;
 };
 
 class ManifestKeysPropTest : public cluster::ClusterTest,
@@ -113,10 +113,10 @@ class ManifestKeysPropTest : public cluster::ClusterTest,
                                                            .transaction_id = std::to_string(number)}
                                               .Encode()};
       default:
-        return {RehearsalKeyOf(partition),
-                Rehearsal{.archive = archive,
-                          .state = static_cast<Rehearsal::State>(number),
-                          .since = -static_cast<std::int64_t>(prng_.Below(100))}
+        return {RestoreTestKeyOf(partition),
+                RestoreTestRecord{.archive = archive,
+                                  .state = static_cast<RestoreTestRecord::State>(number),
+                                  .since = -static_cast<std::int64_t>(prng_.Below(100))}
                     .Encode()};
     }
   }
@@ -172,7 +172,7 @@ class ManifestKeysPropTest : public cluster::ClusterTest,
     EXPECT_TRUE(state->damage.empty());
     EXPECT_EQ(Difference(state->records, expected), RecordChanges());
     CompareListed(expected, node.wall_clock().Now().count());
-    CompareTrials(node, followers_[leader]->trials);
+    CompareRestoreTests(node, followers_[leader]->restore_tests);
     incremental_ += state->last.all ? 0 : 1;
     return true;
   }
@@ -191,23 +191,23 @@ class ManifestKeysPropTest : public cluster::ClusterTest,
       }
     }
   }
-  void CompareTrials(cluster::Node& node, TrialIndex& index) const {
+  void CompareRestoreTests(cluster::Node& node, RestoreTestIndex& index) const {
     const txn::Snapshot meta = node.meta().LocalSnapshot().value();
-    TrialSummary expected;
+    RestoreTestSummary expected;
     const auto catalog = cluster::ReadCatalog(meta).value();
     for (const auto& [name, one] : catalog) {
       if (one.state == cluster::CatalogRecord::State::kDeleting) {
         continue;
       }
-      const Rehearsal record =
-          FindRehearsal(meta, one.partition, archive_).value().value_or(Rehearsal());
+      const RestoreTestRecord record =
+          FindRestoreTest(meta, one.partition, archive_).value().value_or(RestoreTestRecord());
       expected.oldest = std::max(expected.oldest, std::chrono::seconds(-record.since));
-      expected.pending += record.state == Rehearsal::State::kPending ? 1U : 0U;
-      if (record.state == Rehearsal::State::kFailed) {
+      expected.pending += record.state == RestoreTestRecord::State::kPending ? 1U : 0U;
+      if (record.state == RestoreTestRecord::State::kFailed) {
         expected.failing.emplace_back(name, record.reason);
       }
     }
-    const TrialSummary summary = index.Summarize({}).value();
+    const RestoreTestSummary summary = index.Summarize({}).value();
     if (const auto after = txn::AwaitSnapshot(node.meta()); after && after->lsn() == meta.lsn()) {
       EXPECT_EQ(summary.oldest, expected.oldest);
       EXPECT_EQ(summary.pending, expected.pending);

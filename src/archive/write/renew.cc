@@ -66,10 +66,13 @@ Result<Lsn> Renew(ArchiveFiles& files, const cluster::Metadata& metadata,
                   std::chrono::microseconds now, const std::stop_token& cancelled) {
   const std::string id = QUORATE_TRY(files.ReadId());
   const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta, cancelled));
-  const std::optional<Contest> contest = QUORATE_TRY(ReadWriters(meta, id)).contest;
-  QUORATE_TRY(contest && contest->state == Contest::State::kYielded ? contest->Describe() : Ok());
+  const std::optional<WriterConflict> writer_conflict =
+      QUORATE_TRY(ReadWriters(meta, id)).writer_conflict;
+  QUORATE_TRY(writer_conflict && writer_conflict->state == WriterConflict::State::kYielded
+                  ? writer_conflict->Describe()
+                  : Ok());
   ArchivedState archived_state =
-      QUORATE_TRY(ArchivedState::Read(files, repository.partition(), contest));
+      QUORATE_TRY(ArchivedState::Read(files, repository.partition(), writer_conflict));
   QUORATE_TRY(txn::AwaitSnapshot(repository.transactions(), cancelled));
   cluster::StoredRepository stored = QUORATE_TRY(repositories.ReadStored(repository.partition()));
   if (!QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, Lsn{}))) {

@@ -225,8 +225,8 @@ Status ServerWriter::Flush() {
     }
     Pending& next = pending_.front();  // Only this function removes it.
     lock.Unlock();
-    QUORATE_TRY(next.begins_term ? deps_.tenure.Begin(next.term, next.name, next.file)
-                                 : deps_.tenure.Continue(next.name, next.file));
+    QUORATE_TRY(next.begins_term ? deps_.writer_epoch.Begin(next.term, next.name, next.file)
+                                 : deps_.writer_epoch.Continue(next.name, next.file));
     lock.Lock();
     written_term_ = next.term;
     pending_keys_ -= next.file.CountKeys();

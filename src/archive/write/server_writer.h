@@ -24,7 +24,7 @@
 #include "archive/format/server_records.h"
 #include "archive/write/clock_steps.h"
 #include "archive/write/manifest_keys.h"
-#include "archive/write/tenure.h"
+#include "archive/write/writer_epoch.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/metadata.h"
@@ -37,7 +37,7 @@ class ServerWriter {
  public:
   // All references outlive it.
   struct Deps {
-    Tenure& tenure;
+    WriterEpoch& writer_epoch;
     const cluster::Metadata& metadata;
     cluster::RepositoryManager& repositories;
     const env::Clock& clock;

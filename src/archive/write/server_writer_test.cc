@@ -12,7 +12,7 @@
 #include "archive/contents/identity.h"
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/listed_partitions.h"
-#include "archive/write/tenure.h"
+#include "archive/write/writer_epoch.h"
 #include "txn/blocking.h"
 #include "txn/testing/await_commit.h"
 
@@ -44,13 +44,13 @@ class ServerWriterTest : public ArchiveFixture {
                                             .logger = world_.logger,
                                             .cancelled = {}});
     ASSERT_TRUE(identity_.value().Check());
-    tenure_.emplace(Tenure::Deps{.files = files_,
-                                 .identity = identity_.value(),
-                                 .metadata = world_.node->metadata(),
-                                 .clock = clock_,
-                                 .logger = world_.logger,
-                                 .cancelled = {}});
-    writer_.emplace(ServerWriter::Deps{.tenure = tenure_.value(),
+    writer_epoch_.emplace(WriterEpoch::Deps{.files = files_,
+                                            .identity = identity_.value(),
+                                            .metadata = world_.node->metadata(),
+                                            .clock = clock_,
+                                            .logger = world_.logger,
+                                            .cancelled = {}});
+    writer_.emplace(ServerWriter::Deps{.writer_epoch = writer_epoch_.value(),
                                        .metadata = world_.node->metadata(),
                                        .repositories = world_.node->repositories(),
                                        .clock = clock_,
@@ -80,7 +80,7 @@ class ServerWriterTest : public ArchiveFixture {
 
   PassingClock clock_{world_.clock};
   std::optional<ArchiveIdentity> identity_;
-  std::optional<Tenure> tenure_;
+  std::optional<WriterEpoch> writer_epoch_;
   std::optional<ServerWriter> writer_;
 };
 

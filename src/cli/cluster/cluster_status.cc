@@ -166,20 +166,20 @@ void PrintReasons(std::string_view title, const Json& reasons) {
   }
 }
 
-void PrintTrials(const Json& archive) {
+void PrintRestoreTests(const Json& archive) {
   if (!archive.contains("rehearsals")) {
     return;
   }
-  const Json& rehearsals = archive.at("rehearsals");
-  const Json failing = rehearsals.value("failing", Json::array());
-  const Json without_space = rehearsals.value("without_room", Json::array());
+  const Json& tests = archive.at("rehearsals");
+  const Json failing = tests.value("failing", Json::array());
+  const Json without_space = tests.value("without_room", Json::array());
   const std::size_t unproven =
-      rehearsals.value("pending", std::size_t{0}) + failing.size() + without_space.size();
+      tests.value("pending", std::size_t{0}) + failing.size() + without_space.size();
   const auto days = std::chrono::ceil<std::chrono::days>(
-                        std::chrono::seconds(rehearsals.value("oldest_seconds", std::int64_t{0})))
+                        std::chrono::seconds(tests.value("oldest_seconds", std::int64_t{0})))
                         .count();
   const std::string age = days > 1 ? fmt::format("{} days", days) : "day";
-  if (rehearsals.value("interval_seconds", std::int64_t{0}) == 0) {
+  if (tests.value("interval_seconds", std::int64_t{0}) == 0) {
     Print("Restores are not rehearsed.\n");
   } else if (unproven == 0) {
     Print("The restore of every repository was rehearsed within the last {}.\n", age);
@@ -271,7 +271,7 @@ Status ClusterStatus(ApiClient& client, bool json, bool all) {
   }
   if (const auto archive = document.find("archive"); archive != document.end()) {
     Print("\n{}\n", DescribeArchive(*archive));
-    PrintTrials(*archive);
+    PrintRestoreTests(*archive);
   }
   Print("\nCluster id {}.\n", Text(document, "id"));
   fmt::print("{}", DescribeVersion(document));

@@ -64,7 +64,7 @@ class RepositoryImport {
  private:
   Status Attempt();
   Result<std::vector<LfsFile>> ChooseLfsFiles(const ImportPlan& plan);
-  Status Rehearse(const ImportPlan& plan);
+  Status TestOne(const ImportPlan& plan);
   Status Open();
   Result<std::vector<std::string>> FindUnlisted();
   Status CopyPurgeList();
@@ -127,7 +127,7 @@ Status RepositoryImport::Attempt() {
   report_.is_new = report_.is_new || stored_.is_new();
   report_.moved_head = report_.moved_head || plan.moves_head;
   if (options_.dry_run) {
-    return Rehearse(plan);
+    return TestOne(plan);
   }
   QUORATE_TRY(Open());
   QUORATE_TRY(CopyPurgeList());
@@ -159,7 +159,7 @@ Result<std::vector<LfsFile>> RepositoryImport::ChooseLfsFiles(const ImportPlan& 
   return files;
 }
 
-Status RepositoryImport::Rehearse(const ImportPlan& plan) {
+Status RepositoryImport::TestOne(const ImportPlan& plan) {
   report_.refs_sent = static_cast<std::uint64_t>(
       std::ranges::count_if(plan.moves, [](const RefMove& move) { return !IsCarrier(move.name); }));
   report_.lfs_files_sent = 0;

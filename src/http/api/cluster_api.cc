@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "archive/contents/trial_index.h"
+#include "archive/contents/restore_test_index.h"
 #include "base/bytes.h"
 #include "base/host_port.h"
 #include "cluster/cluster_admin.h"
@@ -152,7 +152,7 @@ Json DescribeFinalization(const cluster::FinalizationDescription& finalization) 
           {"waiting", finalization.waiting}};
 }
 
-Json ReasonsJson(const archive::TrialSummary::Reasons& reasons) {
+Json ReasonsJson(const archive::RestoreTestSummary::Reasons& reasons) {
   Json list = Json::array();
   for (const auto& [what, reason] : reasons) {
     list.push_back({{"what", what}, {"reason", reason}});
@@ -161,21 +161,22 @@ Json ReasonsJson(const archive::TrialSummary::Reasons& reasons) {
 }
 
 // The status must also answer while this node cannot read the meta partition.
-void AddTrials(const Result<archive::TrialSummary>& trials, Json& json) {
-  if (!trials) {
-    json["unknown"] = trials.error().message();
+void AddRestoreTests(const Result<archive::RestoreTestSummary>& restore_tests, Json& json) {
+  if (!restore_tests) {
+    json["unknown"] = restore_tests.error().message();
     return;
   }
-  json["not_expired"] = trials->not_expired.empty() ? Json() : Json(trials->not_expired);
-  json["rehearsals"] = {{"interval_seconds", trials->interval.count()},
-                        {"oldest_seconds", trials->oldest.count()},
-                        {"pending", trials->pending},
-                        {"failing", ReasonsJson(trials->failing)},
-                        {"without_room", ReasonsJson(trials->without_space)}};
+  json["not_expired"] =
+      restore_tests->not_expired.empty() ? Json() : Json(restore_tests->not_expired);
+  json["rehearsals"] = {{"interval_seconds", restore_tests->interval.count()},
+                        {"oldest_seconds", restore_tests->oldest.count()},
+                        {"pending", restore_tests->pending},
+                        {"failing", ReasonsJson(restore_tests->failing)},
+                        {"without_room", ReasonsJson(restore_tests->without_space)}};
 }
 
 Json DescribeCluster(const cluster::ClusterDescription& cluster,
-                     const Result<archive::TrialSummary>& trials) {
+                     const Result<archive::RestoreTestSummary>& restore_tests) {
   Json nodes = Json::array();
   for (const cluster::NodeDescription& node : cluster.nodes) {
     nodes.push_back(DescribeNode(node));
@@ -206,7 +207,7 @@ Json DescribeCluster(const cluster::ClusterDescription& cluster,
         {"failing", ReasonsJson(cluster.archive->failing)},
         {"unknown", cluster.archive->unknown.empty() ? Json() : Json(cluster.archive->unknown)},
         {"nodes_without", std::move(without)}};
-    AddTrials(trials, json["archive"]);
+    AddRestoreTests(restore_tests, json["archive"]);
   }
   return json;
 }
@@ -259,12 +260,13 @@ Result<Json> ShowCluster(Request& request) {
                              : node.admin().DescribeCluster());
   const Frontend& frontend = request.frontend;
   AddOwnAddresses(frontend, cluster);
-  const Result<archive::TrialSummary> trials =
-      cluster.archive ? frontend.deps.trials->Summarize(frontend.services.deps.clock.WallUnix())
-                      : archive::TrialSummary();
-  Json json = DescribeCluster(cluster, trials);
-  const cluster::Conditions conditions =
-      health::FindConditions(cluster, trials ? *trials : archive::TrialSummary());
+  const Result<archive::RestoreTestSummary> restore_tests =
+      cluster.archive
+          ? frontend.deps.restore_tests->Summarize(frontend.services.deps.clock.WallUnix())
+          : archive::RestoreTestSummary();
+  Json json = DescribeCluster(cluster, restore_tests);
+  const cluster::Conditions conditions = health::FindConditions(
+      cluster, restore_tests ? *restore_tests : archive::RestoreTestSummary());
   health::AddConditions(cluster, conditions, json);
   if (judges) {
     json["health"] = health::DescribeVerdict(cluster, conditions);

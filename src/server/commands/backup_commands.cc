@@ -15,7 +15,7 @@
 #include "env/posix/clock.h"
 #include "env/posix/file_system.h"
 #include "server/config/config.h"
-#include "server/data/trial_process.h"
+#include "server/data/restore_test_process.h"
 
 namespace quorate::server {
 namespace {
@@ -67,11 +67,11 @@ void PrintInventory(const archive::Inventory& inventory, bool in_full) {
 }
 
 // The disk may be that of a server, so it keeps the default reserve.
-Result<archive::TrialReport> TryInScratch(const ArchiveArguments& arguments,
-                                          const archive::TrialRequest& request) {
+Result<archive::RestoreTestReport> TryInScratch(const ArchiveArguments& arguments,
+                                                const archive::RestoreTestRequest& request) {
   const Config defaults;
   const std::string scratch = QUORATE_TRY(MakeScratch(arguments));
-  Result<archive::TrialReport> report = TrialInChild(
+  Result<archive::RestoreTestReport> report = RestoreTestInChild(
       {.archive = arguments.archive,
        .directory = scratch + "/data",
        .reserve = {.bytes = static_cast<std::uint64_t>(defaults.free_disk_bytes),
@@ -136,7 +136,7 @@ Status BackupExpire(const ArchiveArguments& arguments) {
     bytes += file.bytes;
   };
   const archive::ExpiryWitnesses witnesses{
-      .trial = [&arguments](const archive::TrialRequest& request) {
+      .restore_test = [&arguments](const archive::RestoreTestRequest& request) {
         return TryInScratch(arguments, request);
       }};
   if (arguments.dry_run) {

@@ -380,7 +380,7 @@ Status BackupVerify(const ArchiveArguments& arguments) {
                                          contents.server));
   const std::string scratch = QUORATE_TRY(MakeScratch(arguments));
   const Result<Totals> totals =
-      RestoreInto(scratch, archived, contents, {.until = until, .is_trial = true});
+      RestoreInto(scratch, archived, contents, {.until = until, .is_restore_test = true});
   QUORATE_TRY(files.RemoveAll(scratch));
   if (!totals) {
     return totals.error();

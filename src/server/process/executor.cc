@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "archive/restore/rehearser.h"
+#include "archive/restore/restore_tester.h"
 #include "archive/write/archiver.h"
 #include "cluster/common/node_env.h"
 #include "gitlab/server.h"
@@ -33,7 +33,8 @@ Executor::Executor(int processors, env::Metrics& metrics) {
       {Tasks::kScripts, {"scripts", 16}},         // pushes that scripts check
       {Tasks::kHooks, {"hooks", hooks::Webhooks::kThreads}},
       {Tasks::kMirrors, {"mirrors", mirror::Mirrors::kThreads}},
-      {Tasks::kArchive, {"archive", archive::Archiver::kThreads + archive::Rehearser::kThreads}},
+      {Tasks::kArchive,
+       {"archive", archive::Archiver::kThreads + archive::RestoreTester::kThreads}},
       {Tasks::kOutbox, {"outbox", gitlab::GitLabServer::kOutboxThreads}},
       {Tasks::kOidc, {"oidc", 1, kNeverBlocks}},  // verifies tokens
       {Tasks::kOidcKeys, {"oidc-keys", 2}},       // reads the keys of issuers

@@ -45,7 +45,8 @@ void ScrapeMetrics::Set(const char* name, const char* help, double value) {
   metrics_.GetGauge(name, help, {}).Set(value);
 }
 
-void ScrapeMetrics::Update(const cluster::Node& node, archive::TrialIndex& trials, bool ready) {
+void ScrapeMetrics::Update(const cluster::Node& node, archive::RestoreTestIndex& restore_tests,
+                           bool ready) {
   const MutexLock lock(mutex_);
   Set("quorate_ready", "1 if /readyz answers 200.", ready ? 1 : 0);
   Set("quorate_leaving", "1 while this node hands over its replicas to leave the cluster.",
@@ -61,7 +62,7 @@ void ScrapeMetrics::Update(const cluster::Node& node, archive::TrialIndex& trial
   if (begun >= groups_due_) {
     const cluster::ClusterDescription cluster = node.admin().SummarizeLocally();
     UpdateGroups(cluster);
-    UpdateConditions(cluster, trials);
+    UpdateConditions(cluster, restore_tests);
     const std::chrono::nanoseconds took = clock_.Monotonic() - begun;
     groups_due_ = took < kCheap ? begun : begun + kPauseFactor * took;
   }
@@ -136,14 +137,14 @@ void ScrapeMetrics::UpdatePeers(const cluster::Membership& membership) {
 }
 
 void ScrapeMetrics::UpdateConditions(const cluster::ClusterDescription& cluster,
-                                     archive::TrialIndex& trials) {
+                                     archive::RestoreTestIndex& restore_tests) {
   for (auto& [labels, count] : conditions_) {
     count = 0;
   }
   const auto summary =
-      cluster.archive ? trials.Summarize(clock_.WallUnix()) : archive::TrialSummary();
+      cluster.archive ? restore_tests.Summarize(clock_.WallUnix()) : archive::RestoreTestSummary();
   for (const cluster::Condition& one :
-       health::FindConditions(cluster, summary ? *summary : archive::TrialSummary())) {
+       health::FindConditions(cluster, summary ? *summary : archive::RestoreTestSummary())) {
     ++conditions_[{one.code, one.severity}];
   }
   for (const auto& [labels, count] : conditions_) {

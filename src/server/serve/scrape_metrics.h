@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "archive/contents/trial_index.h"
+#include "archive/contents/restore_test_index.h"
 #include "base/mutex.h"
 #include "cluster/membership.h"
 #include "cluster/node.h"
@@ -24,14 +24,14 @@ class ScrapeMetrics {
   ScrapeMetrics(const env::Clock& clock, env::Metrics& metrics);
 
   // Blocks.
-  void Update(const cluster::Node& node, archive::TrialIndex& trials, bool ready);
+  void Update(const cluster::Node& node, archive::RestoreTestIndex& restore_tests, bool ready);
 
  private:
   void UpdateProcess() QUORATE_REQUIRES(mutex_);
   void UpdatePeers(const cluster::Membership& membership) QUORATE_REQUIRES(mutex_);
   void UpdateGroups(const cluster::ClusterDescription& cluster);
-  void UpdateConditions(const cluster::ClusterDescription& cluster, archive::TrialIndex& trials)
-      QUORATE_REQUIRES(mutex_);
+  void UpdateConditions(const cluster::ClusterDescription& cluster,
+                        archive::RestoreTestIndex& restore_tests) QUORATE_REQUIRES(mutex_);
   void Set(const char* name, const char* help, double value);
 
   const env::Clock& clock_;

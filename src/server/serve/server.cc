@@ -25,7 +25,7 @@
 #include "server/config/sign_in_options.h"
 #include "server/data/local_node.h"
 #include "server/data/private_directory.h"
-#include "server/data/trial_process.h"
+#include "server/data/restore_test_process.h"
 #include "server/data/unused_directory.h"
 #include "server/process/notify.h"
 #include "server/process/restart.h"
@@ -347,10 +347,11 @@ Status Server::StartHttp() {
                       .on_scrape =
                           [this] {
                             executor_.UpdateMetrics();
-                            scrape_metrics_.Update(*node_, *trials_, CheckReady().has_value());
+                            scrape_metrics_.Update(*node_, *restore_tests_,
+                                                   CheckReady().has_value());
                           },
                       .status = &executor_[Tasks::kStatus],
-                      .trials = trials_.get(),
+                      .restore_tests = restore_tests_.get(),
                       .before_giving_up = [this] { FinishArchive(); }}));
   OnStop("http", [this] {
     if (!http_has_stopped_) {
@@ -475,14 +476,14 @@ void Server::StartMirrors() {
   });
 }
 
-archive::Trial Server::NewTrial(std::string_view purpose) {
+archive::RestoreTestRunner Server::NewRestoreTestRunner(std::string_view purpose) {
   // Several nodes may share the folder.
   const std::string directory = fmt::format(
       "{}/{}-{}-{}",
       config_.backup_scratch.empty() ? node_->views_directory() : config_.backup_scratch, purpose,
       HexEncode(node_->metadata().cluster_id), node_->id().value);
   static_cast<void>(files_.RemoveAll(directory));  // After a crash. Each trial tries again.
-  return TrialInChild(
+  return RestoreTestInChild(
       {.archive = service_options_.archive,
        .directory = directory,
        .reserve = {.bytes = static_cast<std::uint64_t>(config_.free_disk_bytes),
@@ -493,7 +494,7 @@ archive::Trial Server::NewTrial(std::string_view purpose) {
 
 // Before the parts that take pushes, so that it stops after them and archives their last one.
 Status Server::StartArchiver() {
-  trials_ = std::make_shared<archive::TrialIndex>(
+  restore_tests_ = std::make_shared<archive::RestoreTestIndex>(
       node_->metadata());             // Other nodes may write an archive.
   static env::PosixFileSystem files;  // A call that hangs may outlive the server.
   if (service_options_.archive.target.empty()) {
@@ -505,7 +506,7 @@ Status Server::StartArchiver() {
                                        archive_cancelled_.get_token());
   };
   archive::ArchiveFiles archived = QUORATE_TRY(open());
-  archive::ArchiveFiles rehearsed = QUORATE_TRY(open());
+  archive::ArchiveFiles tested = QUORATE_TRY(open());
   env::StrandPool& pool = executor_[Tasks::kArchive];
   archiver_.emplace(std::move(archived), service_options_.archive_keep,
                     archive::Archiver::Deps{.node = *node_,
@@ -515,25 +516,25 @@ Status Server::StartArchiver() {
                                             .random = random_,
                                             .logger = deps_.logger,
                                             .metrics = metrics_,
-                                            .trial = NewTrial("expiry")});
+                                            .restore_test = NewRestoreTestRunner("expiry")});
   archiver_->Start();
   const milliseconds interval(config_.backup_rehearsal_interval_ms);
-  rehearser_.emplace(
-      std::move(rehearsed),
-      archive::Rehearser::Options{.interval = std::chrono::ceil<std::chrono::seconds>(interval),
-                                  .has_expiry = service_options_.archive_keep.count() > 0},
-      archive::Rehearser::Deps{.metadata = node_->metadata(),
-                               .repositories = node_->repositories(),
-                               .trial = NewTrial("rehearsal"),
-                               .tasks = {pool, timers_, deps_.clock, deps_.logger, metrics_},
-                               .cancelled = archive_cancelled_.get_token(),
-                               .index = trials_});
-  rehearser_->Start();
+  restore_tester_.emplace(
+      std::move(tested),
+      archive::RestoreTester::Options{.interval = std::chrono::ceil<std::chrono::seconds>(interval),
+                                      .has_expiry = service_options_.archive_keep.count() > 0},
+      archive::RestoreTester::Deps{.metadata = node_->metadata(),
+                                   .repositories = node_->repositories(),
+                                   .restore_test = NewRestoreTestRunner("rehearsal"),
+                                   .tasks = {pool, timers_, deps_.clock, deps_.logger, metrics_},
+                                   .cancelled = archive_cancelled_.get_token(),
+                                   .index = restore_tests_});
+  restore_tester_->Start();
   OnStop("archive", [this] {
     FinishArchive();
     archive_cancelled_.request_stop();
     archiver_->Stop();
-    rehearser_->Stop();
+    restore_tester_->Stop();
     executor_.Stop({Tasks::kArchive});
   });
   return Ok();

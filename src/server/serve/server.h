@@ -19,7 +19,7 @@
 #include <string_view>
 #include <vector>
 
-#include "archive/restore/rehearser.h"
+#include "archive/restore/restore_tester.h"
 #include "archive/write/archiver.h"
 #include "base/mutex.h"
 #include "base/result.h"
@@ -118,7 +118,7 @@ class Server {
   void StartMirrors();
   Status StartArchiver();
   void FinishArchive();
-  archive::Trial NewTrial(std::string_view purpose);
+  archive::RestoreTestRunner NewRestoreTestRunner(std::string_view purpose);
   void OnStop(std::string_view name, std::function<void()> stop);
 
   Config& config_;
@@ -153,10 +153,10 @@ class Server {
   service::ServiceOptions service_options_;
   http::HttpOptions http_options_;
   std::stop_source archive_cancelled_;
-  std::shared_ptr<archive::TrialIndex> trials_;
+  std::shared_ptr<archive::RestoreTestIndex> restore_tests_;
   std::optional<archive::Archiver> archiver_;
   std::once_flag archive_finished_;
-  std::optional<archive::Rehearser> rehearser_;
+  std::optional<archive::RestoreTester> restore_tester_;
   std::optional<hooks::Scripts> scripts_;
   std::optional<FirstAdministrator> administrator_;
   std::stop_source oidc_cancelled_;

@@ -2,7 +2,7 @@
 
 #include "archive/contents/identity.h"
 #include "archive/contents/positions.h"
-#include "archive/contents/trial_records.h"
+#include "archive/contents/restore_test_records.h"
 #include "archive/write/expiry.h"
 #include "archive/write/renew.h"
 #include "cluster/common/versions.h"
@@ -64,7 +64,7 @@ Result<Lsn> RenewInArchive(const Services& services, cluster::Repository& reposi
   const Lsn based = QUORATE_TRY(archive::Renew(files, node.metadata(), node.repositories(),
                                                repository, node.wall_clock().Now(), cancelled));
   // If this fails, the rehearsal follows within a day.
-  static_cast<void>(archive::RehearseAgain(node.meta(), repository.partition(), cancelled));
+  static_cast<void>(archive::TestAgain(node.meta(), repository.partition(), cancelled));
   return based;
 }
 

@@ -172,8 +172,8 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
   };
   // A trial, so that a rename which is refused moves no position.
   {
-    txn::Transaction trial = QUORATE_TRY(node.meta().Begin({}));
-    QUORATE_TRY(stage(trial));
+    txn::Transaction restore_test = QUORATE_TRY(node.meta().Begin({}));
+    QUORATE_TRY(stage(restore_test));
   }
   QUORATE_TRY(node.quotas().CheckArrival(repository, renaming.to, renaming.from));
   QUORATE_TRY(StartNewTargets(table, repository, renaming));

@@ -246,8 +246,8 @@ Awaitable<Status> CheckLfsQuota(const Services& services, const std::string& nam
       return QuotaGuard().Check(repository->transactions(), bytes);
     }
     QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
-    txn::Transaction trial = QUORATE_TRY(node.meta().Begin({}));
-    QUORATE_TRY(cluster::CheckRepositoryCount(trial, name));
+    txn::Transaction restore_test = QUORATE_TRY(node.meta().Begin({}));
+    QUORATE_TRY(cluster::CheckRepositoryCount(restore_test, name));
     return txn::Usage{.limits = node.quotas().LimitsOfNew(name)}.CheckFits(bytes);
   };
   co_return co_await net::OnPool(services.deps.lfs_waits, std::move(check));

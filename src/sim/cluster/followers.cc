@@ -19,20 +19,20 @@ SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
                  .random = life.world().random,
                  .logger = life.logger(),
                  .metrics = life.world().metrics,
-                 .trial = NewTrial(targets, "expiry")}),
+                 .restore_test = NewRestoreTestRunner(targets, "expiry")}),
       scripts_({}, {.files = life.disk(), .children = life.world().children, .pool = hooks_pool_}) {
   archiver_.Start();
   if (targets.keep.count() > 0) {
     cluster::World& world = life.world();
-    rehearser_.emplace(
-        targets.archive.OpenFor(life), archive::Rehearser::Options{.has_expiry = true},
-        archive::Rehearser::Deps{
+    restore_tester_.emplace(
+        targets.archive.OpenFor(life), archive::RestoreTester::Options{.has_expiry = true},
+        archive::RestoreTester::Deps{
             .metadata = life.node().metadata(),
             .repositories = life.node().repositories(),
-            .trial = NewTrial(targets, "rehearsal"),
+            .restore_test = NewRestoreTestRunner(targets, "rehearsal"),
             .tasks = {archive_pool_, world.timers, world.clock, life.logger(), world.metrics},
             .cancelled = cancelled_.get_token()});
-    rehearser_->Start();
+    restore_tester_->Start();
   }
   const auto send = [&life, &targets](const hooks::Delivery& delivery, auto&&...) {
     return targets.receiver.Take(life, delivery);
@@ -50,9 +50,10 @@ SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
 }
 
 // A server starts a child process for the scratch node. Here it runs in this one, beside the node's data.
-archive::Trial SimulatedFollowers::NewTrial(ClientTargets& targets, const std::string& purpose) {
+archive::RestoreTestRunner SimulatedFollowers::NewRestoreTestRunner(ClientTargets& targets,
+                                                                    const std::string& purpose) {
   return [&life = life_, &targets, folder = life_.world().options.data_directory + "-" + purpose](
-             const archive::TrialRequest& request) -> Result<archive::TrialReport> {
+             const archive::RestoreTestRequest& request) -> Result<archive::RestoreTestReport> {
     const absl::Cleanup remove = [&folder] { std::filesystem::remove_all(folder); };
     env::PosixChildLauncher children;
     cluster::World scratch(folder, cluster::LogMode::kLocal);
@@ -64,8 +65,8 @@ archive::Trial SimulatedFollowers::NewTrial(ClientTargets& targets, const std::s
       return cluster::OpenedStore{.store = std::move(store), .writes = writes};
     };
     QUORATE_TRY(scratch.Open());
-    return archive::RunTrial(targets.archive.OpenFor(life), request, *scratch.node,
-                             [](std::size_t /*bytes*/) { return Ok(); });
+    return archive::RunRestoreTest(targets.archive.OpenFor(life), request, *scratch.node,
+                                   [](std::size_t /*bytes*/) { return Ok(); });
   };
 }
 
@@ -78,8 +79,8 @@ void SimulatedFollowers::Stop() {
   }
   cancelled_.request_stop();
   archiver_.Stop();
-  if (rehearser_) {
-    rehearser_->Stop();
+  if (restore_tester_) {
+    restore_tester_->Stop();
   }
   archive_pool_.Stop();
 }

@@ -5,7 +5,7 @@
 #include <optional>
 #include <stop_token>
 
-#include "archive/restore/rehearser.h"
+#include "archive/restore/restore_tester.h"
 #include "archive/write/archiver.h"
 #include "env/posix/thread_pool.h"
 #include "hooks/webhooks.h"
@@ -34,15 +34,17 @@ class SimulatedFollowers {
   void Stop();
 
  private:
-  archive::Trial NewTrial(ClientTargets& targets, const std::string& purpose);
+  archive::RestoreTestRunner NewRestoreTestRunner(ClientTargets& targets,
+                                                  const std::string& purpose);
 
   NodeLife& life_;
   env::ThreadPool archive_pool_{
-      {.name = "archive", .threads = archive::Archiver::kThreads + archive::Rehearser::kThreads}};
+      {.name = "archive",
+       .threads = archive::Archiver::kThreads + archive::RestoreTester::kThreads}};
   env::ThreadPool hooks_pool_{{.name = "hooks", .threads = 3}};
   archive::Archiver archiver_;
   std::stop_source cancelled_;
-  std::optional<archive::Rehearser> rehearser_;
+  std::optional<archive::RestoreTester> restore_tester_;
   hooks::Scripts scripts_;
   std::optional<hooks::Webhooks> webhooks_;
 };

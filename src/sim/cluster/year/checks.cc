@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "archive/contents/contents.h"
-#include "archive/contents/trial_index.h"
+#include "archive/contents/restore_test_index.h"
 #include "archive/format/repository_files.h"
 #include "archive/format/server_records.h"
 #include "archive/restore/server_restore.h"
@@ -213,7 +213,7 @@ std::vector<std::string> YearChecks::ListOverdue(UnixTime due) {
   NoteArchiveFiles();
   due -= kDatedWithin;
   AddUnpruned(due - kPrunedAfter, overdue);
-  for (const Status& read : {AddUnscrubbed(due, overdue), AddUnrehearsed(due, overdue),
+  for (const Status& read : {AddUnscrubbed(due, overdue), AddUntested(due, overdue),
                              AddUnexpired(FindExpiryCutoff(due), overdue)}) {
     if (!read) {
       overdue.push_back(read.error().ToString());
@@ -277,24 +277,25 @@ Status YearChecks::AddUnscrubbed(UnixTime due, Overdue& overdue) const {
   return Ok();
 }
 
-Status YearChecks::AddUnrehearsed(UnixTime due, Overdue& overdue) const {
+Status YearChecks::AddUntested(UnixTime due, Overdue& overdue) const {
   const std::shared_ptr<NodeLife> life = place_.nodes().front()->life();
   const txn::Snapshot meta = QUORATE_TRY(life->node().meta().LocalSnapshot());
   const std::string id = QUORATE_TRY(archive::FindArchiveId(meta));
   for (const YearRepository& repository : ledger_.repositories) {
-    const archive::Rehearsal record =
-        QUORATE_TRY(archive::FindRehearsal(meta, repository.partition, id))
-            .value_or(archive::Rehearsal());
+    const archive::RestoreTestRecord record =
+        QUORATE_TRY(archive::FindRestoreTest(meta, repository.partition, id))
+            .value_or(archive::RestoreTestRecord());
     const UnixTime passed = std::chrono::seconds(record.since);
-    const bool is_new = record.state == archive::Rehearsal::State::kPending &&
+    const bool is_new = record.state == archive::RestoreTestRecord::State::kPending &&
                         repository.created > due - std::chrono::days(1);
-    if (!is_new && (record.state != archive::Rehearsal::State::kPassed ||
-                    passed < due - kRehearsedEvery || passed > TrueNow() + kRehearsedEvery)) {
+    if (!is_new && (record.state != archive::RestoreTestRecord::State::kPassed ||
+                    passed < due - kTestedEvery || passed > TrueNow() + kTestedEvery)) {
       overdue.push_back(fmt::format("{} has the rehearsal '{}'", repository.name, record.Encode()));
     }
   }
   const std::string refusal =
-      QUORATE_TRY(archive::TrialIndex(life->node().metadata()).Summarize(TrueNow())).not_expired;
+      QUORATE_TRY(archive::RestoreTestIndex(life->node().metadata()).Summarize(TrueNow()))
+          .not_expired;
   return refusal.empty() ? Ok() : Error(Code::kCorruption, "old files do not expire: " + refusal);
 }
 

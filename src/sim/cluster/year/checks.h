@@ -45,7 +45,7 @@ class YearChecks {
   UnixTime TimeOf(PartitionId partition, const archive::SegmentName& name) const;
   void AddUnpruned(UnixTime cutoff, Overdue& overdue) const;
   Status AddUnscrubbed(UnixTime due, Overdue& overdue) const;
-  Status AddUnrehearsed(UnixTime due, Overdue& overdue) const;
+  Status AddUntested(UnixTime due, Overdue& overdue) const;
   Status AddOldSegments(const YearRepository& repository, UnixTime cutoff, Overdue& overdue) const;
   Status AddUnexpired(UnixTime cutoff, Overdue& overdue) const;
 

@@ -23,7 +23,7 @@ UnixTime TrueNow();
 // The manual's periods. They are repeated here, so that a year notices a change of the defaults.
 inline constexpr std::chrono::days kPrunedAfter(10);
 inline constexpr std::chrono::weeks kScrubbedEvery(1);
-inline constexpr std::chrono::days kRehearsedEvery(30);
+inline constexpr std::chrono::days kTestedEvery(30);
 // So long a node of a cluster may go on leading after its clock has jumped.
 inline constexpr std::chrono::seconds kNoticedWithin(2);
 

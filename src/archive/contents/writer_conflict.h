@@ -1,4 +1,4 @@
-// What the meta partition records about the writers of an archive. Tenure (tenure.h) sets the keys, and every node obeys them.
+// What the meta partition records about the writers of an archive. WriterEpoch (tenure.h) sets the keys, and every node obeys them.
 //
 //   archive/timeline/ID   the timeline of this cluster's manifests
 //   contested/ID          the last time in which another server wrote there, too. The manifest copies it
@@ -16,7 +16,7 @@
 
 namespace quorate::archive {
 
-struct Contest {
+struct WriterConflict {
   // A running server notices another one's manifest and reacts within this time.
   static constexpr std::chrono::seconds kSettlesIn{60};
 
@@ -38,20 +38,22 @@ struct Contest {
   Status Describe() const;
 
   std::string Encode() const;
-  static std::optional<Contest> Decode(std::string_view text);
-  friend bool operator==(const Contest&, const Contest&) = default;
+  static std::optional<WriterConflict> Decode(std::string_view text);
+  friend bool operator==(const WriterConflict&, const WriterConflict&) = default;
 };
 
 std::string TimelineKeyOf(const std::string& archive);
 std::string TimelineBegunKeyOf(const std::string& archive);
-std::string ContestKeyOf(const std::string& archive);
+std::string WriterConflictKeyOf(const std::string& archive);
 
 struct Writers {
   std::optional<std::uint32_t> timeline{};  // An old cluster has no such record.
-  std::optional<Contest> contest{};
+  std::optional<WriterConflict> writer_conflict{};
   std::chrono::microseconds timeline_begun{};  // Since 1970; 0: it has displaced no other.
 
-  bool Has(Contest::State state) const { return contest && contest->state == state; }
+  bool Has(WriterConflict::State state) const {
+    return writer_conflict && writer_conflict->state == state;
+  }
   // Whether no contest is known, or the repositories were compared once more after its end.
   bool IsSettled(std::chrono::microseconds now_unix) const;
 };

@@ -1,4 +1,4 @@
-#include "archive/contents/trial_index.h"
+#include "archive/contents/restore_test_index.h"
 
 #include <algorithm>
 #include <iterator>
@@ -11,7 +11,7 @@ namespace quorate::archive {
 namespace {
 
 bool IsIndexedKey(std::string_view key) {
-  return key.starts_with(kRehearsalKeys) || key.starts_with(kRepositoryKeys);
+  return key.starts_with(kRestoreTestKeys) || key.starts_with(kRepositoryKeys);
 }
 
 std::vector<PartitionId> FirstPartitions(const std::set<PartitionId>& all, std::size_t count) {
@@ -21,23 +21,23 @@ std::vector<PartitionId> FirstPartitions(const std::set<PartitionId>& all, std::
 
 }  // namespace
 
-void TrialIndex::Records::Add(PartitionId partition, const Rehearsal& record) {
+void RestoreTestIndex::Records::Add(PartitionId partition, const RestoreTestRecord& record) {
   times.emplace(partition, Times::Of(record));
-  const bool has_passed = record.state == Rehearsal::State::kPassed;
+  const bool has_passed = record.state == RestoreTestRecord::State::kPassed;
   (has_passed && record.not_before == record.since ? passed : others)
       .emplace(record.since, partition);
-  if (record.state == Rehearsal::State::kPending) {
+  if (record.state == RestoreTestRecord::State::kPending) {
     ++pending;
   } else if (!has_passed) {
     reasons.emplace(partition, record.reason);
   }
 }
 
-void TrialIndex::Records::Remove(PartitionId partition) {
+void RestoreTestIndex::Records::Remove(PartitionId partition) {
   if (const auto before = times.extract(partition)) {
     passed.erase({before.mapped().since, partition});
     others.erase({before.mapped().since, partition});
-    pending -= before.mapped().state == Rehearsal::State::kPending ? 1U : 0U;
+    pending -= before.mapped().state == RestoreTestRecord::State::kPending ? 1U : 0U;
   }
   reasons.erase(partition);
   unrecorded.erase(partition);
@@ -45,21 +45,22 @@ void TrialIndex::Records::Remove(PartitionId partition) {
 }
 
 // `text` is empty if the partition has no record.
-void TrialIndex::Set(Records& records, PartitionId partition, std::string_view text) const {
+void RestoreTestIndex::Set(Records& records, PartitionId partition, std::string_view text) const {
   records.Remove(partition);
   if (!IsVisible(metadata_.catalog, partition)) {
     if (!text.empty() && !metadata_.catalog.FindName(partition)) {
       records.deleted.insert(partition);
     }
-  } else if (const std::optional<Rehearsal> record = Rehearsal::Decode(text, records.archive)) {
+  } else if (const std::optional<RestoreTestRecord> record =
+                 RestoreTestRecord::Decode(text, records.archive)) {
     records.Add(partition, *record);
   } else {
     records.unrecorded.insert(partition);
   }
 }
 
-Status TrialIndex::ReadAll(const txn::Snapshot& meta, Records& records) const {
-  QUORATE_TRY(meta.ForEachKey(kRehearsalKeys, [&](std::string_view key, std::string_view text) {
+Status RestoreTestIndex::ReadAll(const txn::Snapshot& meta, Records& records) const {
+  QUORATE_TRY(meta.ForEachKey(kRestoreTestKeys, [&](std::string_view key, std::string_view text) {
     if (const std::optional<PartitionId> partition = PartitionOfKey(key, text)) {
       Set(records, *partition, text);
     }
@@ -74,7 +75,7 @@ Status TrialIndex::ReadAll(const txn::Snapshot& meta, Records& records) const {
   });
 }
 
-Result<txn::Snapshot> TrialIndex::CatchUp() {
+Result<txn::Snapshot> RestoreTestIndex::CatchUp() {
   // An error ends the watch, so the next call reads all records.
   std::shared_ptr<cluster::KeyWatch> watch =
       watch_ ? std::exchange(watch_, nullptr) : metadata_.key_watches.Watch(IsIndexedKey);
@@ -82,7 +83,7 @@ Result<txn::Snapshot> TrialIndex::CatchUp() {
   const std::string archive = QUORATE_TRY(FindArchiveId(meta));
   if (const auto news = watch->AdvanceTo(meta.lsn()); news && archive == records_.archive) {
     for (const PartitionId partition : PartitionsIn(*news)) {
-      const std::string text = QUORATE_TRY(meta.FindKey(RehearsalKeyOf(partition))).value_or("");
+      const std::string text = QUORATE_TRY(meta.FindKey(RestoreTestKeyOf(partition))).value_or("");
       Set(records_, partition, text);
     }
   } else {
@@ -93,14 +94,14 @@ Result<txn::Snapshot> TrialIndex::CatchUp() {
   return meta;
 }
 
-Result<TrialSummary> TrialIndex::Summarize(std::chrono::microseconds now_unix) {
+Result<RestoreTestSummary> RestoreTestIndex::Summarize(std::chrono::microseconds now_unix) {
   using std::chrono::seconds;
   const MutexLock lock(mutex_);
   const txn::Snapshot meta = QUORATE_TRY(CatchUp());
-  const std::string interval = QUORATE_TRY(meta.FindKey(kRehearsalIntervalKey)).value_or("");
-  TrialSummary summary;
+  const std::string interval = QUORATE_TRY(meta.FindKey(kRestoreTestIntervalKey)).value_or("");
+  RestoreTestSummary summary;
   summary.interval =
-      seconds(ParseNumber<std::int64_t>(interval).value_or(kDefaultRehearsalInterval.count()));
+      seconds(ParseNumber<std::int64_t>(interval).value_or(kDefaultRestoreTestInterval.count()));
   summary.not_expired = QUORATE_TRY(meta.FindKey(kNotExpiredKey)).value_or("");
   if (summary.interval.count() == 0) {
     return summary;
@@ -114,7 +115,8 @@ Result<TrialSummary> TrialIndex::Summarize(std::chrono::microseconds now_unix) {
   }
   for (const auto& [partition, reason] : records_.reasons) {
     if (const std::optional<std::string> name = metadata_.catalog.FindName(partition)) {
-      const bool has_failed = records_.times.at(partition).state == Rehearsal::State::kFailed;
+      const bool has_failed =
+          records_.times.at(partition).state == RestoreTestRecord::State::kFailed;
       (has_failed ? summary.failing : summary.without_space).emplace_back(*name, reason);
     }
   }
@@ -123,7 +125,7 @@ Result<TrialSummary> TrialIndex::Summarize(std::chrono::microseconds now_unix) {
   return summary;
 }
 
-Result<TrialIndex::Mismatches> TrialIndex::FindMismatches(std::size_t count) {
+Result<RestoreTestIndex::Mismatches> RestoreTestIndex::FindMismatches(std::size_t count) {
   const MutexLock lock(mutex_);
   QUORATE_TRY(CatchUp());
   return Mismatches{.archive = records_.archive,
@@ -131,7 +133,8 @@ Result<TrialIndex::Mismatches> TrialIndex::FindMismatches(std::size_t count) {
                     .deleted = FirstPartitions(records_.deleted, count)};
 }
 
-Result<TrialIndex::Waiting> TrialIndex::ListUnlessPassed(std::int64_t after, std::int64_t until) {
+Result<RestoreTestIndex::Waiting> RestoreTestIndex::ListUnlessPassed(std::int64_t after,
+                                                                     std::int64_t until) {
   const MutexLock lock(mutex_);
   QUORATE_TRY(CatchUp());
   Waiting waiting;

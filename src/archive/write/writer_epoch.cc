@@ -1,4 +1,4 @@
-#include "archive/write/tenure.h"
+#include "archive/write/writer_epoch.h"
 
 #include <algorithm>
 #include <cstdlib>
@@ -46,31 +46,31 @@ ManifestFile WithRecords(ManifestFile file, const ServerRecords& records) {
 }  // namespace
 
 // Also if the clock was set back.
-bool Tenure::HasPassed(std::chrono::seconds span, std::int64_t since) const {
+bool WriterEpoch::HasPassed(std::chrono::seconds span, std::int64_t since) const {
   return std::abs(Now() - since) >= MicrosOf(span);
 }
 
-Result<Writers> Tenure::ReadRecorded() const {
+Result<Writers> WriterEpoch::ReadRecorded() const {
   const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   return ReadWriters(meta, deps_.identity.id());
 }
 
-Status Tenure::Record(const KeyValues& values) const {
+Status WriterEpoch::Record(const KeyValues& values) const {
   QUORATE_TRY(CommitKeys(deps_.metadata.meta, values, deps_.cancelled));
   QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));
   return Ok();
 }
 
 // This read has all that was committed before a listing. If the term is still the same, no later leader wrote what it shows.
-Result<bool> Tenure::IsCurrent(Term term) const {
+Result<bool> WriterEpoch::IsCurrent(Term term) const {
   return QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled)).position().term ==
          term;
 }
 
 // Or else of a later leader. `name` and `file` are those of a term's first file.
-Result<bool> Tenure::IsOfAnotherHistory(const ManifestFileName& newest,
-                                        const ManifestFileName& name, const ManifestFile& file,
-                                        const Writers& recorded) const {
+Result<bool> WriterEpoch::IsOfAnotherHistory(const ManifestFileName& newest,
+                                             const ManifestFileName& name, const ManifestFile& file,
+                                             const Writers& recorded) const {
   const Result<ManifestFile> read = ReadWithoutKeys(deps_.files, newest);
   if (!read && read.error().code() != Code::kCorruption) {
     return read.error();
@@ -78,11 +78,11 @@ Result<bool> Tenure::IsOfAnotherHistory(const ManifestFileName& newest,
   const bool is_recovered = read && read->is_manifest && read->cluster != file.cluster;
   return is_recovered || newest.lsn > name.lsn ||
          recorded.timeline.value_or(newest.timeline) != newest.timeline ||
-         recorded.Has(Contest::State::kYielded);
+         recorded.Has(WriterConflict::State::kYielded);
 }
 
-Result<ManifestFileName> Tenure::Write(const ManifestFileName& name, ManifestFile file,
-                                       const ManifestFileName* before) const {
+Result<ManifestFileName> WriterEpoch::Write(const ManifestFileName& name, ManifestFile file,
+                                            const ManifestFileName* before) const {
   file.follows = before == nullptr
                      ? Predecessor()
                      : Predecessor{.name = before->ToString(), .digest = before->digest};
@@ -95,7 +95,7 @@ Result<ManifestFileName> Tenure::Write(const ManifestFileName& name, ManifestFil
   return written;
 }
 
-Status Tenure::Begin(Term term, ManifestFileName name, const ManifestFile& file) {
+Status WriterEpoch::Begin(Term term, ManifestFileName name, const ManifestFile& file) {
   const MutexLock lock(mutex_);
   held_ = {};
   QUORATE_TRY(deps_.identity.CheckMounted());
@@ -117,8 +117,8 @@ Status Tenure::Begin(Term term, ManifestFileName name, const ManifestFile& file)
   if (displaces) {
     values[TimelineBegunKeyOf(deps_.identity.id())] = std::to_string(Now());
   }
-  if (recorded.Has(Contest::State::kYielded)) {
-    values[ContestKeyOf(deps_.identity.id())] = std::nullopt;
+  if (recorded.Has(WriterConflict::State::kYielded)) {
+    values[WriterConflictKeyOf(deps_.identity.id())] = std::nullopt;
   }
   QUORATE_TRY(recorded.timeline != name.timeline || values.size() > 1 ? Record(values) : Ok());
   name = QUORATE_TRY(Write(name, file, names.empty() ? nullptr : &newest));
@@ -142,13 +142,13 @@ Status Tenure::Begin(Term term, ManifestFileName name, const ManifestFile& file)
   NoteFormer(names, now);
   if (displaces) {
     held_.displaced = true;
-    held_.awaits_answer = Contest::kSettlesIn;
+    held_.awaits_answer = WriterConflict::kSettlesIn;
     deps_.logger.Warn("timeline begun", {{"what", "server"}, {"timeline", name.timeline}});
   }
   return Ok();
 }
 
-Status Tenure::Continue(const ManifestFileName& name, const ManifestFile& file) {
+Status WriterEpoch::Continue(const ManifestFileName& name, const ManifestFile& file) {
   const MutexLock lock(mutex_);
   if (held_.term == Term{}) {
     return Ok();
@@ -171,7 +171,7 @@ Status Tenure::Continue(const ManifestFileName& name, const ManifestFile& file) 
   return Ok();
 }
 
-void Tenure::NoteFormer(const Manifests& names, std::int64_t now) {
+void WriterEpoch::NoteFormer(const Manifests& names, std::int64_t now) {
   for (const ManifestFileName& name : names) {
     if (name.unix_micros > now + kClockSlack) {
       held_.dated_ahead.insert(name.unix_micros);
@@ -181,12 +181,12 @@ void Tenure::NoteFormer(const Manifests& names, std::int64_t now) {
   }
 }
 
-bool Tenure::Leads() const {
+bool WriterEpoch::Leads() const {
   const Result<txn::Snapshot> meta = deps_.metadata.meta.LocalSnapshot();
   return deps_.metadata.meta.status().leading && meta && meta->position().term == held_.term;
 }
 
-Status Tenure::Watch(bool at_once) {
+Status WriterEpoch::Watch(bool at_once) {
   const MutexLock lock(mutex_);
   const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
   // Only the leader of the term can need its keys.
@@ -204,14 +204,14 @@ Status Tenure::Watch(bool at_once) {
   return Ok();
 }
 
-bool Tenure::SeemsAlone() {
+bool WriterEpoch::SeemsAlone() {
   const MutexLock lock(mutex_);
   const Result<Writers> recorded = ReadRecorded();
   return recorded && recorded->IsSettled(deps_.metadata.wall_clock.Now()) && Leads() &&
          HasPassed(held_.awaits_answer, held_.begun_at);
 }
 
-Status Tenure::ConfirmAlone() {
+Status WriterEpoch::ConfirmAlone() {
   {
     const MutexLock lock(mutex_);
     QUORATE_TRY(Leads() ? Poll(true) : Ok());
@@ -221,14 +221,14 @@ Status Tenure::ConfirmAlone() {
                                      "another node or a second writer may be using the archive"));
 }
 
-bool Tenure::IsForeign(const ManifestFileName& name) const {
+bool WriterEpoch::IsForeign(const ManifestFileName& name) const {
   return name.timeline < held_.written.timeline
              ? name.unix_micros > held_.former_until &&
                    !held_.dated_ahead.contains(name.unix_micros)
              : IsOrderedBefore(held_.floor, name) && !held_.own.contains(name.unix_micros);
 }
 
-Tenure::Manifests Tenure::FindForeign(const Manifests& names) const {
+WriterEpoch::Manifests WriterEpoch::FindForeign(const Manifests& names) const {
   Manifests foreign;
   for (const ManifestFileName& name : names) {
     if (IsForeign(name)) {
@@ -238,7 +238,7 @@ Tenure::Manifests Tenure::FindForeign(const Manifests& names) const {
   return foreign;
 }
 
-Status Tenure::Poll(bool at_all) {
+Status WriterEpoch::Poll(bool at_all) {
   const std::int64_t now = Now();
   const std::int64_t from =
       std::min(held_.listed_at, now) - MicrosOf(at_all ? kRecentListing : kRecentManifests);
@@ -256,10 +256,10 @@ Status Tenure::Poll(bool at_all) {
         held_.own.begin(),
         held_.own.lower_bound(std::min({now, held_.written.unix_micros, held_.attempted})));
   }
-  return EndContest();
+  return EndWriterConflict();
 }
 
-Status Tenure::ReplaceLost(const Manifests& names, std::int64_t listed_from) {
+Status WriterEpoch::ReplaceLost(const Manifests& names, std::int64_t listed_from) {
   const auto lost = std::ranges::find_if(held_.chain, [&](const ManifestFileName& name) {
     return name.unix_micros >= listed_from &&
            !std::ranges::binary_search(names, name, IsOrderedBefore);
@@ -272,7 +272,7 @@ Status Tenure::ReplaceLost(const Manifests& names, std::int64_t listed_from) {
   return Ok();
 }
 
-Status Tenure::React(const Manifests& names, const Manifests& foreign) {
+Status WriterEpoch::React(const Manifests& names, const Manifests& foreign) {
   if (!QUORATE_TRY(IsCurrent(held_.term))) {
     held_ = {};
     return Ok();
@@ -280,24 +280,26 @@ Status Tenure::React(const Manifests& names, const Manifests& foreign) {
   const std::uint32_t timeline = held_.written.timeline;
   const auto hiding = std::ranges::lower_bound(foreign, timeline, {}, &ManifestFileName::timeline);
   // A server that continues in a former timeline is about to yield, or writes an old format and never does.
-  const bool keeps = hiding == foreign.end() ? held_.reclaimed || !held_.displaced ||
-                                                   !HasPassed(Contest::kSettlesIn, held_.begun_at)
-                                             : QUORATE_TRY(WasHereBefore(*hiding));
+  const bool keeps = hiding == foreign.end()
+                         ? held_.reclaimed || !held_.displaced ||
+                               !HasPassed(WriterConflict::kSettlesIn, held_.begun_at)
+                         : QUORATE_TRY(WasHereBefore(*hiding));
   if (!keeps) {
-    QUORATE_TRY(RecordContest(Contest::State::kYielded, foreign, timeline));
+    QUORATE_TRY(RecordWriterConflict(WriterConflict::State::kYielded, foreign, timeline));
     held_ = {};
     return Ok();
   }
-  QUORATE_TRY(hiding == foreign.end() ? RecordContest(Contest::State::kOpen, foreign, timeline)
-                                      : Reclaim(names, foreign));
+  QUORATE_TRY(hiding == foreign.end()
+                  ? RecordWriterConflict(WriterConflict::State::kOpen, foreign, timeline)
+                  : Reclaim(names, foreign));
   held_.former_until = std::min(held_.written.unix_micros, Now());
   NoteFormer(names, Now());
   return Ok();
 }
 
 // A server that starts begins a term. One that was running continues its term, also when it takes the archive back.
-Result<bool> Tenure::WasHereBefore(const ManifestFileName& foreign) const {
-  if (held_.displaced && !HasPassed(Contest::kSettlesIn, held_.begun_at)) {
+Result<bool> WriterEpoch::WasHereBefore(const ManifestFileName& foreign) const {
+  if (held_.displaced && !HasPassed(WriterConflict::kSettlesIn, held_.begun_at)) {
     return false;  // The displaced cluster may have changed its leader before it noticed.
   }
   const Result<ManifestFile> file = ReadWithoutKeys(deps_.files, foreign);
@@ -307,32 +309,33 @@ Result<bool> Tenure::WasHereBefore(const ManifestFileName& foreign) const {
   return file->begins_term != 0 || !file->is_manifest;
 }
 
-Status Tenure::RecordContest(Contest::State state, const Manifests& foreign,
-                             std::uint32_t timeline) {
+Status WriterEpoch::RecordWriterConflict(WriterConflict::State state, const Manifests& foreign,
+                                         std::uint32_t timeline) {
   held_.sighted_at = Now();
-  Contest contest{
+  WriterConflict writer_conflict{
       .state = state,
       .from = std::min(EarliestTimeOf(foreign), held_.sighted_at) - MicrosOf(kSegmentsAhead),
-      .until = std::max(LatestTimeOf(foreign), held_.sighted_at) + MicrosOf(Contest::kSettlesIn)};
-  const std::optional<Contest> before = QUORATE_TRY(ReadRecorded()).contest;
-  if (before && before->state == Contest::State::kOpen) {
-    contest.from = std::min(contest.from, before->from);
+      .until =
+          std::max(LatestTimeOf(foreign), held_.sighted_at) + MicrosOf(WriterConflict::kSettlesIn)};
+  const std::optional<WriterConflict> before = QUORATE_TRY(ReadRecorded()).writer_conflict;
+  if (before && before->state == WriterConflict::State::kOpen) {
+    writer_conflict.from = std::min(writer_conflict.from, before->from);
   }
   const std::string id = deps_.identity.id();
-  QUORATE_TRY(Record(
-      {{ContestKeyOf(id), contest.Encode()}, {TimelineKeyOf(id), std::to_string(timeline)}}));
+  QUORATE_TRY(Record({{WriterConflictKeyOf(id), writer_conflict.Encode()},
+                      {TimelineKeyOf(id), std::to_string(timeline)}}));
   deps_.logger.Fail(
       "second writer in the archive",
       {{"file", foreign.front().path()},
-       {"kept_by", state == Contest::State::kOpen ? "this server" : "the other server"}});
+       {"kept_by", state == WriterConflict::State::kOpen ? "this server" : "the other server"}});
   return Ok();
 }
 
 // The new timeline begins before the other server's first file, so that no moment selects that server's state.
-Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
+Status WriterEpoch::Reclaim(const Manifests& names, const Manifests& foreign) {
   const std::uint32_t timeline = foreign.back().timeline + 1;
   QUORATE_CHECK(timeline > held_.written.timeline);
-  QUORATE_TRY(RecordContest(Contest::State::kOpen, foreign, timeline));
+  QUORATE_TRY(RecordWriterConflict(WriterConflict::State::kOpen, foreign, timeline));
   Manifests own;
   for (const ManifestFileName& name : names) {
     if (name.timeline == held_.written.timeline && !IsForeign(name) &&
@@ -365,8 +368,8 @@ Status Tenure::Reclaim(const Manifests& names, const Manifests& foreign) {
 }
 
 // Writes the state at `from` and the later files into `timeline`, each after `last`. Ends where one is missing.
-Status Tenure::CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t timeline,
-                       ManifestFileName& last) {
+Status WriterEpoch::CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t timeline,
+                            ManifestFileName& last) {
   const ServerState state = QUORATE_TRY(LoadServerState(deps_.files, own, from));
   if (!state.damage.empty()) {
     return state.damage.front();
@@ -391,14 +394,14 @@ Status Tenure::CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t ti
   return Ok();
 }
 
-Status Tenure::EndContest() {
-  std::optional<Contest> contest = QUORATE_TRY(ReadRecorded()).contest;
-  if (!contest || contest->state != Contest::State::kOpen ||
-      !HasPassed(Contest::kSettlesIn, held_.sighted_at)) {
+Status WriterEpoch::EndWriterConflict() {
+  std::optional<WriterConflict> writer_conflict = QUORATE_TRY(ReadRecorded()).writer_conflict;
+  if (!writer_conflict || writer_conflict->state != WriterConflict::State::kOpen ||
+      !HasPassed(WriterConflict::kSettlesIn, held_.sighted_at)) {
     return Ok();
   }
-  contest->state = Contest::State::kOver;
-  return Record({{ContestKeyOf(deps_.identity.id()), contest->Encode()}});
+  writer_conflict->state = WriterConflict::State::kOver;
+  return Record({{WriterConflictKeyOf(deps_.identity.id()), writer_conflict->Encode()}});
 }
 
 }  // namespace quorate::archive

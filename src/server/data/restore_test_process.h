@@ -1,4 +1,4 @@
-// Runs each trial restore (archive/restore/trial.h) in a child process of this program, at low priority.
+// Runs each trial restore (archive/restore/test_restore.h) in a child process of this program, at low priority.
 //
 // A node ends its process after a failed write, and a large base takes much memory. In a child, neither can end the
 // server. The child reads its order from standard input, writes its result to standard output, and ends when its
@@ -11,12 +11,12 @@
 #include <string_view>
 
 #include "archive/format/archive_files.h"
-#include "archive/restore/trial.h"
+#include "archive/restore/test_restore.h"
 #include "env/volume.h"
 
 namespace quorate::server {
 
-struct TrialOptions {
+struct RestoreTestOptions {
   archive::ArchivePlace archive{};
   std::string directory{};  // Of the scratch node. It is removed before and after each trial.
   env::FreeSpace reserve{.bytes = 0, .files = 0};  // What stays free on its disk.
@@ -24,10 +24,11 @@ struct TrialOptions {
 };
 
 // One call of the result at a time. A request on `cancelled` kills the child.
-archive::Trial TrialInChild(TrialOptions options, std::stop_token cancelled = {});
+archive::RestoreTestRunner RestoreTestInChild(RestoreTestOptions options,
+                                              std::stop_token cancelled = {});
 
 // main() of the child, if this is its only argument.
-inline constexpr std::string_view kTrialProcessArgument = "--trial-restore-process";
-int RunTrialProcess();
+inline constexpr std::string_view kRestoreTestProcessArgument = "--trial-restore-process";
+int RunRestoreTestProcess();
 
 }  // namespace quorate::server

@@ -1,4 +1,4 @@
-#include "archive/restore/rehearser.h"
+#include "archive/restore/restore_tester.h"
 
 #include <fmt/format.h>
 
@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "archive/contents/archived_state.h"
-#include "archive/contents/contest.h"
 #include "archive/contents/identity.h"
 #include "archive/contents/positions.h"
+#include "archive/contents/writer_conflict.h"
 #include "cluster/common/overdue_jobs.h"
 #include "cluster/common/replica_count.h"
 #include "txn/blocking.h"
@@ -20,16 +20,16 @@ namespace {
 
 // Even the smallest rehearsal takes a tenth of a processor second, for its process and its scratch node. So the nodes that
 // share a repository together begin one rehearsal in this time, which is 1.3 million in 30 days.
-constexpr std::chrono::seconds kBetweenRehearsals(2);
+constexpr std::chrono::seconds kBetweenRestoreTests(2);
 constexpr std::chrono::minutes kRecordsReadEvery(1);
-constexpr std::chrono::hours kFirstRehearsalAfter(1);  // An import has ended by then.
+constexpr std::chrono::hours kFirstRestoreTestAfter(1);  // An import has ended by then.
 constexpr std::chrono::hours kManifestServesFor(1);
 constexpr std::chrono::seconds kClaimLasts = std::chrono::hours(6);
 // After an attempt that did not pass. A large repository must not be downloaded again and again.
-constexpr std::chrono::seconds kRehearsalPauseMin = std::chrono::minutes(10);
-constexpr std::chrono::seconds kRehearsalPauseMax = std::chrono::days(1);
-constexpr int kPausePerRehearsal = 100;
-constexpr std::size_t kRehearsalRecordsAtOnce = 5000;
+constexpr std::chrono::seconds kRestoreTestPauseMin = std::chrono::minutes(10);
+constexpr std::chrono::seconds kRestoreTestPauseMax = std::chrono::days(1);
+constexpr int kPausePerRestoreTest = 100;
+constexpr std::size_t kRestoreTestRecordsAtOnce = 5000;
 // Enough for kManifestServesFor, although the nodes of four other replicas claim some.
 constexpr std::size_t kUpcomingMax = 20'000;
 
@@ -54,15 +54,15 @@ bool FitsPosition(const ArchivedRepository& listed,
 
 }  // namespace
 
-Rehearser::Rehearser(ArchiveFiles files, Options options, Deps deps)
+RestoreTester::RestoreTester(ArchiveFiles files, Options options, Deps deps)
     : files_(std::move(files)),
       options_(options),
       deps_(std::move(deps)),
       keeping_(deps_.tasks),
-      rehearsing_(deps_.tasks) {
+      testing_(deps_.tasks) {
 }
 
-void Rehearser::Start() {
+void RestoreTester::Start() {
   const bool is_on = options_.interval.count() > 0;
   keeping_.Add(
       "rehearsal_records",
@@ -70,31 +70,30 @@ void Rehearser::Start() {
        .first = {}},
       [this] { return KeepRecords(); });
   if (is_on) {
-    rehearsing_.Add(
-        "rehearsals", {.period = std::chrono::seconds(1)}, [this, waited = 0]() mutable {
-          const std::size_t nodes =
-              std::min(deps_.metadata.meta.members().voters.size(), cluster::kDefaultReplicas);
-          if (++waited < Scaled(kBetweenRehearsals * std::max<int>(1, static_cast<int>(nodes)))) {
-            return Ok();
-          }
-          waited = 0;
-          return RehearseNext();
-        });
+    testing_.Add("rehearsals", {.period = std::chrono::seconds(1)}, [this, waited = 0]() mutable {
+      const std::size_t nodes =
+          std::min(deps_.metadata.meta.members().voters.size(), cluster::kDefaultReplicas);
+      if (++waited < Scaled(kBetweenRestoreTests * std::max<int>(1, static_cast<int>(nodes)))) {
+        return Ok();
+      }
+      waited = 0;
+      return TestNext();
+    });
   }
   keeping_.Start();
-  rehearsing_.Start();
+  testing_.Start();
 }
 
-void Rehearser::Stop() {
-  rehearsing_.Stop();
+void RestoreTester::Stop() {
+  testing_.Stop();
   keeping_.Stop();
 }
 
-std::int64_t Rehearser::Scaled(std::chrono::seconds pause) const {
+std::int64_t RestoreTester::Scaled(std::chrono::seconds pause) const {
   return std::clamp(options_.interval / 4, std::chrono::seconds(1), pause).count();
 }
 
-Status Rehearser::KeepRecords() {
+Status RestoreTester::KeepRecords() {
   QUORATE_TRY(SetMetrics());  // First, because a commit may wait for a majority.
   if (!deps_.metadata.meta.status().leading) {
     return Ok();
@@ -104,34 +103,35 @@ Status Rehearser::KeepRecords() {
   return UpdateRecords();
 }
 
-Status Rehearser::UpdateRecords() {
+Status RestoreTester::UpdateRecords() {
   const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   KeyValues values;
   const std::optional<std::string> interval =
-      options_.interval == kDefaultRehearsalInterval
+      options_.interval == kDefaultRestoreTestInterval
           ? std::nullopt
           : std::optional(std::to_string(options_.interval.count()));
-  if (QUORATE_TRY(meta.FindKey(kRehearsalIntervalKey)) != interval) {
-    values[kRehearsalIntervalKey] = interval;
+  if (QUORATE_TRY(meta.FindKey(kRestoreTestIntervalKey)) != interval) {
+    values[kRestoreTestIntervalKey] = interval;
   }
-  const TrialIndex::Mismatches found =
-      QUORATE_TRY(deps_.index->FindMismatches(kRehearsalRecordsAtOnce));
+  const RestoreTestIndex::Mismatches found =
+      QUORATE_TRY(deps_.index->FindMismatches(kRestoreTestRecordsAtOnce));
   for (const PartitionId partition : found.deleted) {
-    values[RehearsalKeyOf(partition)] = std::nullopt;
+    values[RestoreTestKeyOf(partition)] = std::nullopt;
   }
   if (!found.archive.empty() && options_.interval.count() > 0) {
-    const Rehearsal first{.archive = found.archive,
-                          .since = Now(),
-                          .not_before = Now() + Scaled(kFirstRehearsalAfter)};
+    const RestoreTestRecord first{.archive = found.archive,
+                                  .since = Now(),
+                                  .not_before = Now() + Scaled(kFirstRestoreTestAfter)};
     for (const PartitionId partition : found.unrecorded) {
-      values[RehearsalKeyOf(partition)] = first.Encode();
+      values[RestoreTestKeyOf(partition)] = first.Encode();
     }
   }
   return values.empty() ? Ok() : CommitKeys(deps_.metadata.meta, values, deps_.cancelled);
 }
 
-Status Rehearser::SetMetrics() {
-  const TrialSummary summary = QUORATE_TRY(deps_.index->Summarize(deps_.metadata.wall_clock.Now()));
+Status RestoreTester::SetMetrics() {
+  const RestoreTestSummary summary =
+      QUORATE_TRY(deps_.index->Summarize(deps_.metadata.wall_clock.Now()));
   const auto set = [this](const char* name, const char* help, auto value) {
     deps_.tasks.metrics.GetGauge(name, help, {}).Set(static_cast<double>(value));
   };
@@ -152,7 +152,7 @@ Status Rehearser::SetMetrics() {
 }
 
 // Of the repositories with a replica here. Attempts without a verdict do not count as done.
-Result<std::int64_t> Rehearser::FindOverdueSeconds() const {
+Result<std::int64_t> RestoreTester::FindOverdueSeconds() const {
   const std::int64_t now = Now();
   const std::int64_t interval = options_.interval.count();
   std::int64_t overdue = 0;
@@ -161,9 +161,10 @@ Result<std::int64_t> Rehearser::FindOverdueSeconds() const {
   }
   for (const auto& [partition, record] :
        QUORATE_TRY(deps_.index->ListUnlessPassed(now - interval, now))) {
-    const std::int64_t due = record.state == Rehearsal::State::kPassed ? record.since + interval
-                             : record.state == Rehearsal::State::kPending
-                                 ? record.since + Scaled(kFirstRehearsalAfter)
+    const std::int64_t due = record.state == RestoreTestRecord::State::kPassed
+                                 ? record.since + interval
+                             : record.state == RestoreTestRecord::State::kPending
+                                 ? record.since + Scaled(kFirstRestoreTestAfter)
                                  : record.not_before;
     if (now - due > overdue && HasReplicaOf(deps_.repositories, partition)) {
       overdue = now - due;
@@ -172,7 +173,7 @@ Result<std::int64_t> Rehearser::FindOverdueSeconds() const {
   return overdue;
 }
 
-Status Rehearser::RehearseNext() {
+Status RestoreTester::TestNext() {
   if (std::abs(Now() - searched_at_) >= Scaled(kRecordsReadEvery)) {
     searched_at_ = Now();
     due_ = QUORATE_TRY(ListDue(/*within=*/0));
@@ -180,10 +181,10 @@ Status Rehearser::RehearseNext() {
   while (!due_.empty()) {
     const PartitionId partition = due_.back();
     due_.pop_back();
-    if (std::optional<Rehearsal> claimed = QUORATE_TRY(Claim(partition))) {
+    if (std::optional<RestoreTestRecord> claimed = QUORATE_TRY(Claim(partition))) {
       const std::int64_t begun = Now();
       Status there = CheckTarget(claimed->archive);
-      const Status outcome = there ? Rehearse(partition, claimed->archive) : there;
+      const Status outcome = there ? TestOne(partition, claimed->archive) : there;
       there = there ? CheckTarget(claimed->archive) : there;
       if (!there) {
         due_.clear();
@@ -197,9 +198,9 @@ Status Rehearser::RehearseNext() {
 }
 
 // Those that are due within so many seconds, the most urgent one last.
-Result<std::vector<PartitionId>> Rehearser::ListDue(std::int64_t within) const {
+Result<std::vector<PartitionId>> RestoreTester::ListDue(std::int64_t within) const {
   const std::int64_t now = Now();
-  TrialIndex::Waiting waiting =
+  RestoreTestIndex::Waiting waiting =
       QUORATE_TRY(deps_.index->ListUnlessPassed(now + within - options_.interval.count(), now));
   std::erase_if(waiting, [&](const auto& one) {
     return !IsDue(one.second, now) && !IsDue(one.second, now + within);
@@ -215,36 +216,37 @@ Result<std::vector<PartitionId>> Rehearser::ListDue(std::int64_t within) const {
   return due;
 }
 
-bool Rehearser::IsDue(const TrialIndex::Times& record, std::int64_t now) const {
+bool RestoreTester::IsDue(const RestoreTestIndex::Times& record, std::int64_t now) const {
   if (env::WallClock::IsFarAhead(std::chrono::seconds(record.since), std::chrono::seconds(now))) {
     return true;  // Claim() corrects the record.
   }
   if (record.not_before > now) {
     // No pause is so long, unless a clock was wrong or the interval was longer.
-    return record.not_before > now + 2 * std::min(kRehearsalPauseMax, options_.interval).count();
+    return record.not_before > now + 2 * std::min(kRestoreTestPauseMax, options_.interval).count();
   }
-  return record.state != Rehearsal::State::kPassed ||
+  return record.state != RestoreTestRecord::State::kPassed ||
          record.since + options_.interval.count() <= now;
 }
 
 // Nothing: it is left to another node.
-Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
+Result<std::optional<RestoreTestRecord>> RestoreTester::Claim(PartitionId partition) {
   const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   const std::string archive = QUORATE_TRY(FindArchiveId(meta));
-  const std::string key = RehearsalKeyOf(partition);
+  const std::string key = RestoreTestKeyOf(partition);
   const std::optional<std::string> before = QUORATE_TRY(meta.FindKey(key));
-  std::optional<Rehearsal> record = Rehearsal::Decode(before.value_or(""), archive);
+  std::optional<RestoreTestRecord> record = RestoreTestRecord::Decode(before.value_or(""), archive);
   // A node with a wrong clock would take the others' records for wrong ones.
-  if (!record || !IsDue(TrialIndex::Times::Of(*record), Now()) ||
+  if (!record || !IsDue(RestoreTestIndex::Times::Of(*record), Now()) ||
       !HasReplicaOf(deps_.repositories, partition) ||
       (record->since > Now() && deps_.metadata.wall_clock.Warning())) {
-    return std::optional<Rehearsal>();
+    return std::optional<RestoreTestRecord>();
   }
   // A rehearsal that is dated in the future is due now, and stays so until one passes.
   if (env::WallClock::IsFarAhead(std::chrono::seconds(record->since),
                                  std::chrono::seconds(Now()))) {
     record->since =
-        Now() - (record->state == Rehearsal::State::kPassed ? options_.interval.count() : 0);
+        Now() -
+        (record->state == RestoreTestRecord::State::kPassed ? options_.interval.count() : 0);
   }
   record->not_before = Now() + std::min(kClaimLasts, options_.interval).count();
   const Status claimed =
@@ -256,7 +258,7 @@ Result<std::optional<Rehearsal>> Rehearser::Claim(PartitionId partition) {
 }
 
 // Without its mount, every file looks missing. During a contest, the archiver still replaces the other server's files.
-Status Rehearser::CheckTarget(const std::string& archive) const {
+Status RestoreTester::CheckTarget(const std::string& archive) const {
   QUORATE_TRY(ArchiveIdentity::CheckIsOwn(files_, deps_.metadata));
   const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   if (!QUORATE_TRY(ReadWriters(meta, archive)).IsSettled(deps_.metadata.wall_clock.Now())) {
@@ -265,22 +267,22 @@ Status Rehearser::CheckTarget(const std::string& archive) const {
   return Ok();
 }
 
-// Fails like a Trial. It holds no snapshot during the trial, because that would keep purged bytes on the disk.
-Status Rehearser::Rehearse(PartitionId partition, const std::string& archive) {
+// Fails like a RestoreTestRunner. It holds no snapshot during the trial, because that would keep purged bytes on the disk.
+Status RestoreTester::TestOne(PartitionId partition, const std::string& archive) {
   std::optional<ArchivedPosition> position;
   {
     const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
     position = QUORATE_TRY(FindPosition(meta, partition, archive));
   }
   const Lsn archived = QUORATE_TRY(FindArchivedEntry(partition, position));
-  TrialRequest request;
+  RestoreTestRequest request;
   request.repository = QUORATE_TRY(FindInManifest(partition, position));
-  Result<TrialReport> tried = deps_.trial(request);
+  Result<RestoreTestReport> tried = deps_.restore_test(request);
   // The archive refuses a file, for example one that a rule has moved to cold storage. A real restore would fail too.
   if (!tried && tried.error().code() == Code::kInvalidArgument) {
     return Error(Code::kCorruption, tried.error().message());
   }
-  const TrialReport report = QUORATE_TRY(std::move(tried));
+  const RestoreTestReport report = QUORATE_TRY(std::move(tried));
   if (report.last < archived) {
     return Error(Code::kCorruption,
                  fmt::format("the restore ends at entry {}, but entry {} was archived",
@@ -295,8 +297,8 @@ Status Rehearser::Rehearse(PartitionId partition, const std::string& archive) {
 }
 
 // The entry that the restore must reach. Fails while the archiver has yet to write this replica's history.
-Result<Lsn> Rehearser::FindArchivedEntry(PartitionId partition,
-                                         const std::optional<ArchivedPosition>& position) const {
+Result<Lsn> RestoreTester::FindArchivedEntry(
+    PartitionId partition, const std::optional<ArchivedPosition>& position) const {
   const cluster::StoredRepository live = QUORATE_TRY(deps_.repositories.ReadStored(partition));
   if (position) {
     const auto own = QUORATE_TRY(FindStamp(live, position->lsn()));
@@ -311,7 +313,7 @@ Result<Lsn> Rehearser::FindArchivedEntry(PartitionId partition,
 }
 
 // A real restore has only the manifest, so the rehearsal takes nothing from the catalog.
-Result<ArchivedRepository> Rehearser::FindInManifest(
+Result<ArchivedRepository> RestoreTester::FindInManifest(
     PartitionId partition, const std::optional<ArchivedPosition>& position) {
   const auto is_known = [&] {
     const auto found = manifest_.find(partition);
@@ -328,7 +330,7 @@ Result<ArchivedRepository> Rehearser::FindInManifest(
 }
 
 // The repositories that this node may rehearse before it reads the manifest again.
-Result<std::set<PartitionId>> Rehearser::ListUpcoming() const {
+Result<std::set<PartitionId>> RestoreTester::ListUpcoming() const {
   std::vector<PartitionId> due = QUORATE_TRY(ListDue(Scaled(kManifestServesFor)));
   std::set<PartitionId> upcoming;
   for (; !due.empty() && upcoming.size() < kUpcomingMax; due.pop_back()) {
@@ -340,7 +342,7 @@ Result<std::set<PartitionId>> Rehearser::ListUpcoming() const {
 }
 
 // Damage fails this rehearsal. The next one finds a new manifest.
-Status Rehearser::ReadManifest(PartitionId partition, bool must_exist) {
+Status RestoreTester::ReadManifest(PartitionId partition, bool must_exist) {
   std::set<PartitionId> wanted = QUORATE_TRY(ListUpcoming());
   wanted.insert(partition);
   Result<Contents> contents = ReadNewestOf(files_, wanted, deps_.metadata.wall_clock.Now().count());
@@ -361,35 +363,36 @@ Status Rehearser::ReadManifest(PartitionId partition, bool must_exist) {
                   : Damaged("server/", "all manifests are missing");
 }
 
-Status Rehearser::Record(PartitionId partition, Rehearsal record, const Status& outcome,
-                         std::int64_t begun) {
+Status RestoreTester::Record(PartitionId partition, RestoreTestRecord record, const Status& outcome,
+                             std::int64_t begun) {
   const std::optional<std::string> name = deps_.metadata.catalog.FindName(partition);
   if (!name || deps_.cancelled.stop_requested()) {
     return Ok();
   }
   env::Logger& logger = deps_.tasks.logger;
-  const std::chrono::seconds pause(kPausePerRehearsal * (Now() - begun));
-  record.not_before = Now() + Scaled(std::clamp(pause, kRehearsalPauseMin, kRehearsalPauseMax));
+  const std::chrono::seconds pause(kPausePerRestoreTest * (Now() - begun));
+  record.not_before = Now() + Scaled(std::clamp(pause, kRestoreTestPauseMin, kRestoreTestPauseMax));
   if (outcome) {
     logger.Info("restore rehearsed", {{"repository", *name}});
     record = {.archive = record.archive,
-              .state = Rehearsal::State::kPassed,
+              .state = RestoreTestRecord::State::kPassed,
               .since = begun,
               .not_before = begun};
   } else if (const Error& error = outcome.error(); error.code() == Code::kCorruption) {
     logger.Fail("rehearsal failed", {{"repository", *name}, {"reason", error.message()}});
-    record.state = Rehearsal::State::kFailed;
+    record.state = RestoreTestRecord::State::kFailed;
     record.reason = error.message();
   } else {
     logger.Warn("rehearsal postponed", {{"repository", *name}, {"reason", error.message()}});
     // Only a rehearsal that passes ends a failure.
-    if (error.code() == Code::kResourceExhausted && record.state != Rehearsal::State::kFailed) {
-      record.state = Rehearsal::State::kNoSpace;
+    if (error.code() == Code::kResourceExhausted &&
+        record.state != RestoreTestRecord::State::kFailed) {
+      record.state = RestoreTestRecord::State::kNoSpace;
       record.reason = error.message();
     }
   }
   QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta, deps_.cancelled));  // It has the claim.
-  return CommitKeys(deps_.metadata.meta, {{RehearsalKeyOf(partition), record.Encode()}},
+  return CommitKeys(deps_.metadata.meta, {{RestoreTestKeyOf(partition), record.Encode()}},
                     deps_.cancelled);
 }
 

@@ -1,7 +1,7 @@
 // What the meta partition records about trial restores, so that it outlasts restarts and changes of leaders, and every
 // node reports the same. No manifest copies these keys. Calls block.
 //
-//   archive/rehearsed/PARTITION   a Rehearsal
+//   archive/rehearsed/PARTITION   a RestoreTestRecord
 //   archive/rehearse-every        the interval in seconds, unless it is the default. 0: there are no rehearsals
 //   archive/not-expired           why the last run of expiry kept files that were old enough
 #pragma once
@@ -23,13 +23,13 @@
 
 namespace quorate::archive {
 
-inline constexpr std::string_view kRehearsalKeys = "archive/rehearsed/";
-inline constexpr const char* kRehearsalIntervalKey = "archive/rehearse-every";
+inline constexpr std::string_view kRestoreTestKeys = "archive/rehearsed/";
+inline constexpr const char* kRestoreTestIntervalKey = "archive/rehearse-every";
 inline constexpr const char* kNotExpiredKey = "archive/not-expired";
-inline constexpr std::chrono::seconds kDefaultRehearsalInterval = std::chrono::days(30);
+inline constexpr std::chrono::seconds kDefaultRestoreTestInterval = std::chrono::days(30);
 
 // Of one repository. Times are seconds since 1970.
-struct Rehearsal {
+struct RestoreTestRecord {
   enum class State : std::uint8_t { kPending, kPassed, kFailed, kNoSpace };
 
   std::string archive{};  // Its id.
@@ -40,28 +40,30 @@ struct Rehearsal {
 
   std::string Encode() const;
   // Nothing, too, if it is that of another archive.
-  static std::optional<Rehearsal> Decode(std::string_view text, std::string_view archive_id);
+  static std::optional<RestoreTestRecord> Decode(std::string_view text,
+                                                 std::string_view archive_id);
 };
 
-std::string RehearsalKeyOf(PartitionId partition);
+std::string RestoreTestKeyOf(PartitionId partition);
 // Of the archive that the cluster writes. Empty: there is none yet.
 Result<std::string> FindArchiveId(const txn::Snapshot& meta);
-Result<std::optional<Rehearsal>> FindRehearsal(const txn::Snapshot& meta, PartitionId partition,
-                                               std::string_view archive);
+Result<std::optional<RestoreTestRecord>> FindRestoreTest(const txn::Snapshot& meta,
+                                                         PartitionId partition,
+                                                         std::string_view archive);
 
 // After a repair: ends the pause that follows a failed rehearsal.
-Status RehearseAgain(txn::TransactionManager& meta, PartitionId partition,
-                     const std::stop_token& cancelled);
+Status TestAgain(txn::TransactionManager& meta, PartitionId partition,
+                 const std::stop_token& cancelled);
 // Commits only if the verdict has changed.
 Status RecordExpiry(txn::TransactionManager& meta, const Status& expired,
                     const std::stop_token& cancelled);
 
-struct TrialSummary {
+struct RestoreTestSummary {
   using Reasons =
       std::vector<std::pair<std::string, std::string>>;  // With the repository's name first.
 
   std::chrono::seconds interval{};  // 0: there are no rehearsals, and only `not_expired` is set.
-  std::chrono::seconds oldest{};    // The greatest age of Rehearsal::since.
+  std::chrono::seconds oldest{};    // The greatest age of RestoreTestRecord::since.
   std::size_t pending = 0;          // Repositories without any verdict.
   Reasons failing{};
   Reasons without_space{};

@@ -1,4 +1,4 @@
-// Rehearser restores every repository from the archive on trial, once in an interval, and compares the result with the
+// RestoreTester restores every repository from the archive on trial, once in an interval, and compares the result with the
 // state that the server had at that entry.
 //
 // The leader of the meta partition gives each repository a record (trial_records.h). Any node with a replica may claim
@@ -16,10 +16,10 @@
 #include <vector>
 
 #include "archive/contents/contents.h"
-#include "archive/contents/trial_index.h"
-#include "archive/contents/trial_records.h"
+#include "archive/contents/restore_test_index.h"
+#include "archive/contents/restore_test_records.h"
 #include "archive/format/archive_files.h"
-#include "archive/restore/trial.h"
+#include "archive/restore/test_restore.h"
 #include "cluster/common/periodic_tasks.h"
 #include "cluster/metadata.h"
 #include "cluster/repository_manager.h"
@@ -27,25 +27,25 @@
 
 namespace quorate::archive {
 
-class Rehearser {
+class RestoreTester {
  public:
   static constexpr int kThreads = 2;
 
   struct Options {
-    std::chrono::seconds interval = kDefaultRehearsalInterval;  // 0: there are no rehearsals.
+    std::chrono::seconds interval = kDefaultRestoreTestInterval;  // 0: there are no rehearsals.
     bool has_expiry = false;  // Otherwise the last verdict of expiry is obsolete.
   };
   // All references outlive it.
   struct Deps {
     const cluster::Metadata& metadata;
     cluster::RepositoryManager& repositories;
-    Trial trial;
+    RestoreTestRunner restore_test;
     cluster::PeriodicTasks::Deps tasks;  // Its pool may block.
     std::stop_token cancelled;
-    std::shared_ptr<TrialIndex> index =
-        std::make_shared<TrialIndex>(metadata);  // The status may share it.
+    std::shared_ptr<RestoreTestIndex> index =
+        std::make_shared<RestoreTestIndex>(metadata);  // The status may share it.
   };
-  Rehearser(ArchiveFiles files, Options options, Deps deps);
+  RestoreTester(ArchiveFiles files, Options options, Deps deps);
 
   void Start();
   // Blocks. The caller requests `cancelled` first.
@@ -55,24 +55,25 @@ class Rehearser {
   // Sets the metrics. On the leader of the meta partition it also adds and removes records.
   Status KeepRecords();
   // Rehearses one repository, if any is due.
-  Status RehearseNext();
+  Status TestNext();
 
  private:
   Status UpdateRecords();
   Status SetMetrics();
   Result<std::int64_t> FindOverdueSeconds() const;
   Result<std::vector<PartitionId>> ListDue(std::int64_t within) const;
-  bool IsDue(const TrialIndex::Times& record, std::int64_t now) const;
-  Result<std::optional<Rehearsal>> Claim(PartitionId partition);
+  bool IsDue(const RestoreTestIndex::Times& record, std::int64_t now) const;
+  Result<std::optional<RestoreTestRecord>> Claim(PartitionId partition);
   Status CheckTarget(const std::string& archive) const;
-  Status Rehearse(PartitionId partition, const std::string& archive);
+  Status TestOne(PartitionId partition, const std::string& archive);
   Result<Lsn> FindArchivedEntry(PartitionId partition,
                                 const std::optional<ArchivedPosition>& position) const;
   Result<ArchivedRepository> FindInManifest(PartitionId partition,
                                             const std::optional<ArchivedPosition>& position);
   Result<std::set<PartitionId>> ListUpcoming() const;
   Status ReadManifest(PartitionId partition, bool must_exist);
-  Status Record(PartitionId partition, Rehearsal record, const Status& outcome, std::int64_t begun);
+  Status Record(PartitionId partition, RestoreTestRecord record, const Status& outcome,
+                std::int64_t begun);
 
   std::int64_t Now() const { return deps_.metadata.wall_clock.NowSeconds(); }
   // A pause in seconds, shortened for a short interval.
@@ -82,9 +83,9 @@ class Rehearser {
   const Options options_;
   const Deps deps_;
   cluster::PeriodicTasks keeping_;
-  cluster::PeriodicTasks rehearsing_;
+  cluster::PeriodicTasks testing_;
 
-  // Of RehearseNext().
+  // Of TestNext().
   std::vector<PartitionId> due_;  // The most urgent one last.
   std::int64_t searched_at_ = 0;
   // For the next rehearsals. Reading it may take thousands of requests.

@@ -21,35 +21,36 @@
 
 namespace quorate::archive {
 
-struct TrialRequest {
+struct RestoreTestRequest {
   ArchivedRepository repository{};
   std::vector<SegmentName> segments{};  // RestoreOptions::segments
 
   // For another process of the same program.
   std::string Encode() const;
-  static std::optional<TrialRequest> Decode(std::string_view bytes);
+  static std::optional<RestoreTestRequest> Decode(std::string_view bytes);
 };
 
 // As in Restored.
-struct TrialReport {
+struct RestoreTestReport {
   Lsn last{};
   Lsn compared{};
   StateDigest state{};
   std::set<std::string> packs_read{};
 };
 
-// Provides the scratch node, and calls RunTrial().
+// Provides the scratch node, and calls RunRestoreTest().
 //   kCorruption          the repository cannot be restored
 //   kResourceExhausted   it does not fit on the disk or in memory, or the scratch folder cannot be used
 // Any other error proves nothing about the archive.
-using Trial = std::function<Result<TrialReport>(const TrialRequest&)>;
+using RestoreTestRunner = std::function<Result<RestoreTestReport>(const RestoreTestRequest&)>;
 
 // `scratch` has no repositories. `pace` is that of RestoreOptions.
-Result<TrialReport> RunTrial(const ArchiveFiles& files, const TrialRequest& request,
-                             cluster::Node& scratch,
-                             const std::function<Status(std::size_t bytes)>& pace);
+Result<RestoreTestReport> RunRestoreTest(const ArchiveFiles& files,
+                                         const RestoreTestRequest& request, cluster::Node& scratch,
+                                         const std::function<Status(std::size_t bytes)>& pace);
 
 // About the least that a trial writes, from a listing alone. It leaves out LFS files and the packs of an origin.
-Result<std::uint64_t> EstimateTrialBytes(const ArchiveFiles& files, const TrialRequest& request);
+Result<std::uint64_t> EstimateRestoreTestBytes(const ArchiveFiles& files,
+                                               const RestoreTestRequest& request);
 
 }  // namespace quorate::archive

@@ -1,4 +1,4 @@
-#include "archive/restore/rehearser.h"
+#include "archive/restore/restore_tester.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -15,7 +15,7 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Pair;
 
-class RehearserTest : public OneRepositoryFixture {
+class RestoreTesterTest : public OneRepositoryFixture {
  protected:
   void SetUp() override {
     // Days pass here, so the node would open sleeping repositories to prune them.
@@ -36,40 +36,41 @@ class RehearserTest : public OneRepositoryFixture {
                                      {value});
     });
   }
-  // With a new Rehearser, as after a restart, until nothing is due.
-  TrialSummary RunOn(int day, const Rehearser::Options& options = {}) {
+  // With a new RestoreTester, as after a restart, until nothing is due.
+  RestoreTestSummary RunOn(int day, const RestoreTester::Options& options = {}) {
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta()));  // A start applies the log.
     world_.clock.ahead = days(day);
     world_.wall.Start();
-    const auto counted = [this](const TrialRequest& request) {
-      ++trials_;
-      return trial_(request);
+    const auto counted = [this](const RestoreTestRequest& request) {
+      ++restore_tests_;
+      return restore_test_(request);
     };
-    Rehearser rehearser(ArchiveFiles(std::make_unique<Folder>(target_, world_.files)), options,
-                        {.metadata = world_.node->metadata(),
-                         .repositories = world_.node->repositories(),
-                         .trial = counted,
-                         .tasks = world_.env().TasksOn(pool_),
-                         .cancelled = {}});
-    const Status kept = rehearser.KeepRecords();
+    RestoreTester restore_tester(ArchiveFiles(std::make_unique<Folder>(target_, world_.files)),
+                                 options,
+                                 {.metadata = world_.node->metadata(),
+                                  .repositories = world_.node->repositories(),
+                                  .restore_test = counted,
+                                  .tasks = world_.env().TasksOn(pool_),
+                                  .cancelled = {}});
+    const Status kept = restore_tester.KeepRecords();
     EXPECT_TRUE(kept) << kept.error().message();
-    for (int before = -1; before != trials_;) {
-      before = trials_;
-      EXPECT_TRUE(rehearser.RehearseNext());
+    for (int before = -1; before != restore_tests_;) {
+      before = restore_tests_;
+      EXPECT_TRUE(restore_tester.TestNext());
     }
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
-    return TrialIndex(world_.node->metadata()).Summarize(world_.clock.WallUnix()).value();
+    return RestoreTestIndex(world_.node->metadata()).Summarize(world_.clock.WallUnix()).value();
   }
-  void FailTrials(Code code) {
-    trial_ = [code](const TrialRequest&) { return Error(code, "as told"); };
+  void FailRestoreTests(Code code) {
+    restore_test_ = [code](const RestoreTestRequest&) { return Error(code, "as told"); };
   }
 
   git::ObjectId main_;
-  Trial trial_ = NewTrial();
-  int trials_ = 0;
+  RestoreTestRunner restore_test_ = NewRestoreTestRunner();
+  int restore_tests_ = 0;
 };
 
-TEST_F(RehearserTest, EachRepositoryPassesOnceInAnIntervalAndSleepsOn) {
+TEST_F(RestoreTesterTest, EachRepositoryPassesOnceInAnIntervalAndSleepsOn) {
   Fork("a", "fork", main_);
   ASSERT_TRUE(world_.Create("empty"));
   ArchiveAll();
@@ -80,45 +81,45 @@ TEST_F(RehearserTest, EachRepositoryPassesOnceInAnIntervalAndSleepsOn) {
 
   EXPECT_EQ(RunOn(1).pending, 0U);
   EXPECT_EQ(std::chrono::floor<days>(RunOn(30).oldest), days(29));
-  EXPECT_EQ(trials_, 3);
+  EXPECT_EQ(restore_tests_, 3);
   EXPECT_LT(RunOn(32).oldest, days(1));
   EXPECT_EQ(world_.logger.Count("restore rehearsed"), 6);
   EXPECT_EQ(world_.node->repositories().FindOpen("a"), nullptr);
 }
 
-TEST_F(RehearserTest, APassThatIsDatedAheadIsRepeatedUntilOnePasses) {
+TEST_F(RestoreTesterTest, APassThatIsDatedAheadIsRepeatedUntilOnePasses) {
   RunOn(365);
-  FailTrials(Code::kUnavailable);
+  FailRestoreTests(Code::kUnavailable);
   RunOn(1);
-  trial_ = NewTrial();
+  restore_test_ = NewRestoreTestRunner();
   RunOn(2);
   EXPECT_EQ(world_.logger.Count("restore rehearsed"), 2);
 }
 
-TEST_F(RehearserTest, AnAttemptWithoutAVerdictLeavesItOverdue) {
+TEST_F(RestoreTesterTest, AnAttemptWithoutAVerdictLeavesItOverdue) {
   constexpr const char* kNotOverdue = "quorate_job_overdue_seconds{kind=rehearsal} 0\n";
   EXPECT_THAT(world_.metrics.Render(), HasSubstr(kNotOverdue));
-  FailTrials(Code::kUnavailable);
+  FailRestoreTests(Code::kUnavailable);
   RunOn(1);
   RunOn(1);
   EXPECT_THAT(world_.metrics.Render(), ::testing::Not(HasSubstr(kNotOverdue)));
-  trial_ = NewTrial();
+  restore_test_ = NewRestoreTestRunner();
   RunOn(2);
   RunOn(2);
   EXPECT_THAT(world_.metrics.Render(), HasSubstr(kNotOverdue));
 }
 
-TEST_F(RehearserTest, AFileThatTheArchiveRefusesEndsAnEarlierPass) {
+TEST_F(RestoreTesterTest, AFileThatTheArchiveRefusesEndsAnEarlierPass) {
   EXPECT_EQ(RunOn(1).pending, 0U);
-  FailTrials(Code::kInvalidArgument);
+  FailRestoreTests(Code::kInvalidArgument);
   EXPECT_EQ(RunOn(32).failing.size(), 1U);
 }
 
-TEST_F(RehearserTest, AShorterIntervalAppliesAtOnce) {
+TEST_F(RestoreTesterTest, AShorterIntervalAppliesAtOnce) {
   EXPECT_EQ(RunOn(0, {.interval = std::chrono::minutes(10)}).pending, 0U);
 }
 
-TEST_F(RehearserTest, ChangesAfterTheArchivedEntryAreNoDifference) {
+TEST_F(RestoreTesterTest, ChangesAfterTheArchivedEntryAreNoDifference) {
   Push(*repository_, "third", {Push(*repository_, "second", {main_})});
   Push(*repository_, "new", {}, "refs/heads/new");
   Configure("false");
@@ -126,7 +127,7 @@ TEST_F(RehearserTest, ChangesAfterTheArchivedEntryAreNoDifference) {
   EXPECT_EQ(world_.logger.Count("restore rehearsed"), 1);
 }
 
-TEST_F(RehearserTest, AnArchiveThatAgreesOnlyWithItselfFails) {
+TEST_F(RestoreTesterTest, AnArchiveThatAgreesOnlyWithItselfFails) {
   const PartitionId partition = repository_->partition();
   Rewrite(partition, FilesOf(partition, ".changes").back(),
           [](Segment& segment) { segment.changes.back().configs.back().after = {"false"}; });
@@ -140,60 +141,61 @@ TEST_F(RehearserTest, AnArchiveThatAgreesOnlyWithItselfFails) {
   EXPECT_THAT(RunOn(2).failing, ElementsAre(Pair("a", HasSubstr("references differ"))));
 }
 
-TEST_F(RehearserTest, OnlyAPassEndsAFailure) {
-  FailTrials(Code::kUnavailable);
+TEST_F(RestoreTesterTest, OnlyAPassEndsAFailure) {
+  FailRestoreTests(Code::kUnavailable);
   EXPECT_EQ(RunOn(1).pending, 1U);
-  FailTrials(Code::kResourceExhausted);
+  FailRestoreTests(Code::kResourceExhausted);
   EXPECT_THAT(RunOn(2).without_space, ElementsAre(Pair("a", "as told")));
   int day = 2;
   for (const Code code : {Code::kCorruption, Code::kUnavailable, Code::kResourceExhausted}) {
-    FailTrials(code);
-    const TrialSummary summary = RunOn(++day);
+    FailRestoreTests(code);
+    const RestoreTestSummary summary = RunOn(++day);
     EXPECT_EQ(summary.failing.size(), 1U);
     EXPECT_GE(summary.oldest, days(day));
   }
 
-  trial_ = NewTrial();
+  restore_test_ = NewRestoreTestRunner();
   EXPECT_EQ(RunOn(day).failing.size(), 1U) << "it pauses";
-  ASSERT_TRUE(RehearseAgain(world_.node->meta(), repository_->partition(), {}));
+  ASSERT_TRUE(TestAgain(world_.node->meta(), repository_->partition(), {}));
   ASSERT_TRUE(txn::AwaitSnapshot(world_.node->meta()));
   EXPECT_THAT(RunOn(day).failing, IsEmpty());
 }
 
-TEST_F(RehearserTest, ALostMountIsNoVerdict) {
-  trial_ = [this](const TrialRequest&) {
+TEST_F(RestoreTesterTest, ALostMountIsNoVerdict) {
+  restore_test_ = [this](const RestoreTestRequest&) {
     std::filesystem::rename(target_, target_ + ".away");
     return Damaged("a file", "it is missing");
   };
   EXPECT_EQ(RunOn(1).pending, 1U);
-  EXPECT_EQ(trials_, 1);
+  EXPECT_EQ(restore_tests_, 1);
 }
 
-TEST_F(RehearserTest, AContestIsNoVerdict) {
-  const auto record = [this](Contest::State state) {
-    const Contest contest{.state = state, .from = Now(), .until = Now()};
-    EXPECT_TRUE(
-        CommitKeys(world_.node->meta(), {{ContestKeyOf(*files_.ReadId()), contest.Encode()}}, {}));
+TEST_F(RestoreTesterTest, AWriterConflictIsNoVerdict) {
+  const auto record = [this](WriterConflict::State state) {
+    const WriterConflict writer_conflict{.state = state, .from = Now(), .until = Now()};
+    EXPECT_TRUE(CommitKeys(world_.node->meta(),
+                           {{WriterConflictKeyOf(*files_.ReadId()), writer_conflict.Encode()}},
+                           {}));
   };
-  trial_ = [&](const TrialRequest&) {
-    record(Contest::State::kOpen);
+  restore_test_ = [&](const RestoreTestRequest&) {
+    record(WriterConflict::State::kOpen);
     return Damaged("a file", "it is missing");
   };
   EXPECT_EQ(RunOn(1).pending, 1U);
   EXPECT_EQ(RunOn(2).pending, 1U);
-  EXPECT_EQ(trials_, 1);
+  EXPECT_EQ(restore_tests_, 1);
 
-  record(Contest::State::kOver);
-  FailTrials(Code::kCorruption);
+  record(WriterConflict::State::kOver);
+  FailRestoreTests(Code::kCorruption);
   EXPECT_EQ(RunOn(3).failing.size(), 1U);
 }
 
-TEST_F(RehearserTest, LostManifestsAreAFailure) {
+TEST_F(RestoreTesterTest, LostManifestsAreAFailure) {
   std::filesystem::remove_all(target_ + "/server");
   EXPECT_THAT(RunOn(1).failing, ElementsAre(Pair("a", HasSubstr("manifests are missing"))));
 }
 
-TEST_F(RehearserTest, ADamagedManifestIsReplaced) {
+TEST_F(RestoreTesterTest, ADamagedManifestIsReplaced) {
   world_.clock.ahead = days(1);
   Start();
   ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
@@ -204,7 +206,7 @@ TEST_F(RehearserTest, ADamagedManifestIsReplaced) {
   EXPECT_THAT(RunOn(2).failing, IsEmpty());
 }
 
-TEST_F(RehearserTest, AManifestThatLagsIsNoVerdict) {
+TEST_F(RestoreTesterTest, AManifestThatLagsIsNoVerdict) {
   const PartitionId partition = repository_->partition();
   ArchivedPosition position =
       ReadContents(files_, {})->repositories.front().position.value_or(ArchivedPosition());
@@ -215,8 +217,8 @@ TEST_F(RehearserTest, AManifestThatLagsIsNoVerdict) {
   EXPECT_EQ(world_.logger.Count("rehearsal postponed"), 1);
 }
 
-TEST_F(RehearserTest, ARecordGoesWithItsRepository) {
-  const std::string key = RehearsalKeyOf(repository_->partition());
+TEST_F(RestoreTesterTest, ARecordGoesWithItsRepository) {
+  const std::string key = RestoreTestKeyOf(repository_->partition());
   ASSERT_TRUE(world_.node->meta().LocalSnapshot()->FindKey(key).value());
   repository_.reset();
   ASSERT_TRUE(world_.Delete("a"));

@@ -1,4 +1,4 @@
-// TrialIndex has the records of rehearsals (trial_records.h) in memory, ordered by their age.
+// RestoreTestIndex has the records of rehearsals (trial_records.h) in memory, ordered by their age.
 //
 // The first call reads all records. Each later one reads those that have changed, so its answer has all that this node has
 // applied. Safe from any thread. Calls block on the store, and fail like it.
@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "archive/contents/trial_records.h"
+#include "archive/contents/restore_test_records.h"
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/meta/key_watch.h"
@@ -23,13 +23,13 @@
 
 namespace quorate::archive {
 
-class TrialIndex {
+class RestoreTestIndex {
  public:
   // `node` outlives all calls.
-  explicit TrialIndex(const cluster::Metadata& metadata) : metadata_(metadata) {}
+  explicit RestoreTestIndex(const cluster::Metadata& metadata) : metadata_(metadata) {}
 
   // Of the whole cluster, as far as this node knows.
-  Result<TrialSummary> Summarize(std::chrono::microseconds now_unix);
+  Result<RestoreTestSummary> Summarize(std::chrono::microseconds now_unix);
 
   struct Mismatches {
     std::string archive{};                  // Its id.
@@ -39,13 +39,13 @@ class TrialIndex {
   // At most `count` of each kind.
   Result<Mismatches> FindMismatches(std::size_t count);
 
-  // As in Rehearsal.
+  // As in RestoreTestRecord.
   struct Times {
-    Rehearsal::State state = Rehearsal::State::kPending;
+    RestoreTestRecord::State state = RestoreTestRecord::State::kPending;
     std::int64_t since = 0;
     std::int64_t not_before = 0;
 
-    static Times Of(const Rehearsal& record) {
+    static Times Of(const RestoreTestRecord& record) {
       return {.state = record.state, .since = record.since, .not_before = record.not_before};
     }
   };
@@ -65,7 +65,7 @@ class TrialIndex {
     std::set<PartitionId> unrecorded{};
     std::set<PartitionId> deleted{};
 
-    void Add(PartitionId partition, const Rehearsal& record);
+    void Add(PartitionId partition, const RestoreTestRecord& record);
     void Remove(PartitionId partition);
   };
 

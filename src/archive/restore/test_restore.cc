@@ -1,4 +1,4 @@
-#include "archive/restore/trial.h"
+#include "archive/restore/test_restore.h"
 
 #include <map>
 #include <utility>
@@ -16,7 +16,7 @@ namespace {
 struct RequestTexts {
   std::string position;
   std::string awaited;
-  std::string contest;
+  std::string writer_conflict;
   std::vector<std::string> purged;
   std::map<std::string, std::int64_t> purged_lfs_files;
   std::vector<std::string> segments;
@@ -26,16 +26,16 @@ void VisitRequest(auto& fields, auto& repository, RequestTexts& texts) {
   auto& identity = repository.identity;
   fields(repository.name, repository.partition, repository.format, repository.default_branch);
   fields(identity.random, identity.forked_from, identity.forked_at, identity.first_name);
-  fields(texts.position, texts.awaited, texts.contest, texts.purged, texts.purged_lfs_files,
+  fields(texts.position, texts.awaited, texts.writer_conflict, texts.purged, texts.purged_lfs_files,
          texts.segments);
 }
 
 }  // namespace
 
-std::string TrialRequest::Encode() const {
+std::string RestoreTestRequest::Encode() const {
   RequestTexts texts;
   texts.position = repository.position ? repository.position->Encode() : "";
-  texts.contest = repository.contest ? repository.contest->Encode() : "";
+  texts.writer_conflict = repository.writer_conflict ? repository.writer_conflict->Encode() : "";
   texts.awaited = repository.awaited ? repository.awaited->Encode() : "";
   for (const git::ObjectId& id : repository.purged) {
     texts.purged.push_back(id.ToHex());
@@ -51,8 +51,8 @@ std::string TrialRequest::Encode() const {
   return std::move(writer).Take();
 }
 
-std::optional<TrialRequest> TrialRequest::Decode(std::string_view bytes) {
-  TrialRequest request;
+std::optional<RestoreTestRequest> RestoreTestRequest::Decode(std::string_view bytes) {
+  RestoreTestRequest request;
   ArchivedRepository& archived = request.repository;
   RequestTexts texts;
   FieldReader reader(bytes);
@@ -64,7 +64,7 @@ std::optional<TrialRequest> TrialRequest::Decode(std::string_view bytes) {
     return parsed.value_or(T());
   };
   archived.position = ArchivedPosition::Decode(texts.position);
-  archived.contest = Contest::Decode(texts.contest);
+  archived.writer_conflict = WriterConflict::Decode(texts.writer_conflict);
   archived.awaited = Awaited::Decode(texts.awaited);
   for (const std::string& id : texts.purged) {
     archived.purged.push_back(require(git::ObjectId::FromHex(archived.format, id)));
@@ -78,24 +78,25 @@ std::optional<TrialRequest> TrialRequest::Decode(std::string_view bytes) {
   return reader.Finish() ? std::optional(std::move(request)) : std::nullopt;
 }
 
-Result<TrialReport> RunTrial(const ArchiveFiles& files, const TrialRequest& request,
-                             cluster::Node& scratch,
-                             const std::function<Status(std::size_t bytes)>& pace) {
+Result<RestoreTestReport> RunRestoreTest(const ArchiveFiles& files,
+                                         const RestoreTestRequest& request, cluster::Node& scratch,
+                                         const std::function<Status(std::size_t bytes)>& pace) {
   Restored restored;
   QUORATE_TRY(RestoreRepositories(
       files, {.server = {}, .repositories = {request.repository}},
-      {.with_consumers = true, .is_trial = true, .segments = request.segments, .pace = pace},
+      {.with_consumers = true, .is_restore_test = true, .segments = request.segments, .pace = pace},
       scratch, [&restored](const ArchivedRepository&, const Restored& one) { restored = one; }));
   if (!restored.end) {
     return Error(Code::kCorruption, restored.end.error().message());
   }
-  return TrialReport{.last = restored.last,
-                     .compared = restored.compared,
-                     .state = std::move(restored.state),
-                     .packs_read = std::move(restored.packs_read)};
+  return RestoreTestReport{.last = restored.last,
+                           .compared = restored.compared,
+                           .state = std::move(restored.state),
+                           .packs_read = std::move(restored.packs_read)};
 }
 
-Result<std::uint64_t> EstimateTrialBytes(const ArchiveFiles& files, const TrialRequest& request) {
+Result<std::uint64_t> EstimateRestoreTestBytes(const ArchiveFiles& files,
+                                               const RestoreTestRequest& request) {
   Timelines timelines =
       QUORATE_TRY(ListTimelines(files, request.repository.partition, Storage::Sizes::kWanted));
   const SegmentName any = request.segments.empty()

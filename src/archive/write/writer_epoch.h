@@ -1,4 +1,4 @@
-// Tenure places the manifests of one term of this node in the archive, and watches for those of another server.
+// WriterEpoch places the manifests of one term of this node in the archive, and watches for those of another server.
 //
 // A copy of a server has the same ids, and at its start it looks like a server that came back from a snapshot. Only the
 // server that still runs can tell the two apart. It takes the archive back in a new timeline, and the copy then yields
@@ -17,9 +17,9 @@
 #include <utility>
 #include <vector>
 
-#include "archive/contents/contest.h"
 #include "archive/contents/identity.h"
 #include "archive/contents/positions.h"
+#include "archive/contents/writer_conflict.h"
 #include "archive/format/archive_files.h"
 #include "archive/format/server_records.h"
 #include "base/mutex.h"
@@ -31,7 +31,7 @@
 
 namespace quorate::archive {
 
-class Tenure {
+class WriterEpoch {
  public:
   // All references outlive it.
   struct Deps {
@@ -42,7 +42,7 @@ class Tenure {
     env::Logger& logger;
     std::stop_token cancelled;
   };
-  explicit Tenure(Deps deps) : deps_(std::move(deps)) {}
+  explicit WriterEpoch(Deps deps) : deps_(std::move(deps)) {}
 
   // Writes the first file of a term, unless a later leader has written newer ones.
   Status Begin(Term term, ManifestFileName name, const ManifestFile& file);
@@ -107,12 +107,12 @@ class Tenure {
   Status ReplaceLost(const Manifests& names, std::int64_t listed_from) QUORATE_REQUIRES(mutex_);
   Status React(const Manifests& names, const Manifests& foreign) QUORATE_REQUIRES(mutex_);
   Result<bool> WasHereBefore(const ManifestFileName& foreign) const QUORATE_REQUIRES(mutex_);
-  Status RecordContest(Contest::State state, const Manifests& foreign, std::uint32_t timeline)
-      QUORATE_REQUIRES(mutex_);
+  Status RecordWriterConflict(WriterConflict::State state, const Manifests& foreign,
+                              std::uint32_t timeline) QUORATE_REQUIRES(mutex_);
   Status Reclaim(const Manifests& names, const Manifests& foreign) QUORATE_REQUIRES(mutex_);
   Status CopyOwn(const Manifests& own, std::int64_t from, std::uint32_t timeline,
                  ManifestFileName& last) QUORATE_REQUIRES(mutex_);
-  Status EndContest() QUORATE_REQUIRES(mutex_);
+  Status EndWriterConflict() QUORATE_REQUIRES(mutex_);
 
   const Deps deps_;
   std::atomic<bool> announced_{false};

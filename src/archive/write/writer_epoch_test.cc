@@ -1,4 +1,4 @@
-#include "archive/write/tenure.h"
+#include "archive/write/writer_epoch.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -117,7 +117,7 @@ TEST_F(SecondWriterTest, ACopyThatRunsOnYieldsAndDeletesNothing) {
   // The contest lasts longer if the server has yet to find the last manifest of the copy.
   EXPECT_TRUE(Eventually([&] {
     const int sightings = world_.logger.Count("second writer in the archive");
-    copy_.clock.ahead = world_.clock.ahead = sightings * 2 * Contest::kSettlesIn;
+    copy_.clock.ahead = world_.clock.ahead = sightings * 2 * WriterConflict::kSettlesIn;
     return archiver_->Describe().failing.empty();
   }));
   Push(*copy_.Find("a").value(), "trial", {first_});
@@ -149,7 +149,7 @@ TEST_F(SecondWriterTest, ACopyThatNeverYieldsIsNoticedInALaterTerm) {
   ASSERT_EQ(ListManifestFiles(files_)->back().timeline, 2U);
   Start();
   ASSERT_TRUE(IsUpToDate());
-  world_.clock.ahead = 2 * Contest::kSettlesIn;
+  world_.clock.ahead = 2 * WriterConflict::kSettlesIn;
   ASSERT_TRUE(WriteManifestFile(files_, {.unix_micros = Now(), .timeline = 1}, {}));
   Finish();
 
@@ -186,7 +186,7 @@ TEST_F(SecondWriterTest, AnEmptyRepositoryStaysEmpty) {
   EXPECT_EQ(RestoredMain("empty"), std::nullopt);
 }
 
-using TenureTest = OneRepositoryFixture;
+using WriterEpochTest = OneRepositoryFixture;
 
 // Fails the test if all manifests are listed.
 class AgedFolder : public Storage {
@@ -219,7 +219,7 @@ class AgedFolder : public Storage {
   Folder folder_;
 };
 
-TEST_F(TenureTest, NoTermOrDeletionListsAllManifests) {
+TEST_F(WriterEpochTest, NoTermOrDeletionListsAllManifests) {
   Push(*repository_, "first");
   ArchiveAll();
   archiver_.emplace(ArchiveFiles(std::make_unique<AgedFolder>(target_, world_.files)),
@@ -244,7 +244,7 @@ class UnansweringFolder final : public AgedFolder {
   }
 };
 
-TEST_F(TenureTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
+TEST_F(WriterEpochTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
   ArchiveAll();
   ArchiveFiles files(std::make_unique<UnansweringFolder>(target_, world_.files));
   ArchiveIdentity identity({.files = files,
@@ -253,25 +253,27 @@ TEST_F(TenureTest, AnUnansweredWriteAfterAStepBackIsNoSecondWriter) {
                             .logger = world_.logger,
                             .cancelled = {}});
   ASSERT_TRUE(identity.Check());
-  Tenure tenure({.files = files,
-                 .identity = identity,
-                 .metadata = world_.node->metadata(),
-                 .clock = world_.clock,
-                 .logger = world_.logger,
-                 .cancelled = {}});
+  WriterEpoch writer_epoch({.files = files,
+                            .identity = identity,
+                            .metadata = world_.node->metadata(),
+                            .clock = world_.clock,
+                            .logger = world_.logger,
+                            .cancelled = {}});
   const auto at = world_.node->meta().LocalSnapshot()->position();
   const ManifestFile file{.cluster = HexEncode(world_.node->metadata().cluster_id)};
   world_.clock.ahead = std::chrono::hours(5);
-  ASSERT_TRUE(tenure.Begin(at.term, {.unix_micros = Now(), .lsn = at.lsn, .all = true}, file));
+  ASSERT_TRUE(
+      writer_epoch.Begin(at.term, {.unix_micros = Now(), .lsn = at.lsn, .all = true}, file));
   world_.clock.ahead = std::chrono::hours(0);
-  ASSERT_FALSE(tenure.Continue({.unix_micros = Now() - 1, .lsn = at.lsn.Next()}, file));
-  ASSERT_TRUE(tenure.Watch(/*at_once=*/true));
-  ASSERT_TRUE(tenure.Watch(/*at_once=*/true));
+  ASSERT_FALSE(writer_epoch.Continue({.unix_micros = Now() - 1, .lsn = at.lsn.Next()}, file));
+  ASSERT_TRUE(writer_epoch.Watch(/*at_once=*/true));
+  ASSERT_TRUE(writer_epoch.Watch(/*at_once=*/true));
 
-  EXPECT_FALSE(ReadWriters(world_.node->meta().LocalSnapshot().value(), identity.id())->contest);
+  EXPECT_FALSE(
+      ReadWriters(world_.node->meta().LocalSnapshot().value(), identity.id())->writer_conflict);
 }
 
-TEST_F(TenureTest, TwoOldestManifestsMayFollowAnExpiredOne) {
+TEST_F(WriterEpochTest, TwoOldestManifestsMayFollowAnExpiredOne) {
   ArchiveAll();
   ManifestFileName name = ListManifestFiles(files_)->front();
   ManifestFile file = ReadManifestFile(files_, name).value();
@@ -286,7 +288,7 @@ TEST_F(TenureTest, TwoOldestManifestsMayFollowAnExpiredOne) {
   EXPECT_THAT(FindDamage(), ::testing::IsEmpty());
 }
 
-TEST_F(TenureTest, LostManifestsAreReplaced) {
+TEST_F(WriterEpochTest, LostManifestsAreReplaced) {
   Start();
   ASSERT_TRUE(Eventually([&] { return archiver_->Describe().seconds == 0; }));
   std::filesystem::rename(target_ + "/server", folder_.path() + "/lost");

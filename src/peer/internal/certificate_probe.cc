@@ -1,4 +1,4 @@
-#include "peer/internal/trial.h"
+#include "peer/internal/certificate_probe.h"
 
 #include <fmt/format.h>
 
@@ -12,7 +12,7 @@ namespace quorate::peer::internal {
 namespace {
 
 // In TLS 1.3 a client learns of its refusal only when it reads, so the introduction is a part of the trial.
-Awaitable<void> DialForTrial(Core& core, Strand strand, std::string address, TlsContext tls,
+Awaitable<void> DialForProbe(Core& core, Strand strand, std::string address, TlsContext tls,
                              Callback<Status> done) {
   const Result<Dialed> dialed =
       co_await Dial(core, strand, address, tls, std::nullopt, NodeId{}, /*patient=*/true);
@@ -28,7 +28,7 @@ Status TryConnection(Core& core, const std::string& address, const TlsContext& t
              {.cancelled = cancelled},
              [&](Callback<Status> done) {
                Spawn(strand, [&core, strand, address, tls, done = std::move(done)]() mutable {
-                 return DialForTrial(core, strand, address, tls, std::move(done));
+                 return DialForProbe(core, strand, address, tls, std::move(done));
                });
              })
       .value_or(Error(Code::kCancelled, "this node is stopping"));

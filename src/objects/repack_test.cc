@@ -410,6 +410,41 @@ TEST_P(RepackTest, ACancelledRunDoesNoHarm) {
   ExpectSound(tips_);
 }
 
+TEST_P(RepackTest, ARunThatIsCancelledWhileItIndexesLeavesNoObjectTwice) {
+  options_.indexed_objects_min = 1;
+  Reopen();
+  Push(30);
+  std::stop_source stop;
+  const auto on_step = [&stop](std::string_view line) {
+    if (line.starts_with("indexing")) {
+      stop.request_stop();
+    }
+  };
+
+  const Result<RepackReport> report = store_->Repack(
+      {.durable = newest_, .tips = tips_, .cancelled = stop.get_token(), .on_step = on_step});
+
+  EXPECT_EQ(report.error().code(), Code::kCancelled);
+  EXPECT_EQ(Packs(), 1U);
+  ExpectSound(tips_);
+}
+
+TEST_P(RepackTest, PacksThatACrashHasLeftBesideTheirReplacementGoWithoutSpace) {
+  PushVersions(/*in_one_pack=*/false);
+  ASSERT_TRUE(store_->Flush());
+  {
+    const auto reader = store_->PrepareForGit();
+    Repack();
+  }
+  Reopen();
+  ASSERT_GT(Packs(), 1U);
+
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .tips = tips_, .bytes_max = 1}));
+
+  EXPECT_EQ(Packs(), 1U);
+  ExpectSound(tips_);
+}
+
 INSTANTIATE_TEST_SUITE_P(Formats, RepackTest, kBothFormats, NameOfFormat);
 
 }  // namespace

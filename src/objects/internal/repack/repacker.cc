@@ -149,15 +149,53 @@ Result<RepackReport> Repacker::RunSteps(const RepackRequest& request) {
   } else {
     repacked = QUORATE_TRY(RepackChosen(with_dropped, request, packs, report));
   }
-  QUORATE_TRY(WriteIndexes(packs, request));
-  QUORATE_TRY(graph_.Update(request, !with_dropped.empty()));
-  QUORATE_TRY(context_.pack_table.Retire(packs));
-  QUORATE_TRY(context_.pack_table.RemoveRetired());
+  QUORATE_TRY(IndexAndRetire(packs, !with_dropped.empty(), request));
   QUORATE_TRY(ForgetDropped(newest_drop, request));
   QUORATE_TRY(request.everything ? RenewDeltas(repacked, request) : Ok());
   QUORATE_TRY(graph_.CompleteFilters(request));
   reviewed_objects_ = TotalObjects(QUORATE_TRY(List()));
   return report;
+}
+
+// A stop cancels the work on the indexes. The `replaced` packs go all the same if no index needs them, or the store would
+// keep its objects twice, and pass both on to its copies.
+Status Repacker::IndexAndRetire(const std::vector<PackFile>& replaced, bool has_erased,
+                                const RepackRequest& request) {
+  const MultiPackIndex before = ReadMultiPackIndex(context_.files, context_.packs());
+  const Status indexed = WriteIndexes(replaced, request);
+  Status updated = indexed ? graph_.Update(request, has_erased) : indexed;
+  const bool is_named = !indexed && std::ranges::any_of(replaced, [&before](const PackFile& pack) {
+    return std::ranges::count(before.packs, pack.name) > 0;
+  });
+  if (updated || (updated.error().code() == Code::kCancelled && !has_erased && !is_named)) {
+    QUORATE_TRY(context_.pack_table.Retire(replaced));
+    QUORATE_TRY(context_.pack_table.RemoveRetired());
+  }
+  return updated;
+}
+
+// Returns those of `packs` whose objects are all in the largest one. An interrupted run has left them, and removing them
+// needs no space.
+Result<std::vector<PackFile>> Repacker::FindRedundant(const std::vector<PackFile>& packs) {
+  const PackFile& largest = *std::ranges::max_element(
+      packs, {}, [](const PackFile& pack) { return std::pair(pack.objects, pack.bytes); });
+  std::vector<PackFile> redundant;
+  if (NewestEntryOf(largest.name)) {
+    return redundant;  // A start may remove a pack from small pushes.
+  }
+  const std::string kept = QUORATE_TRY(VerifyIndexOf(largest));
+  for (const PackFile& pack : packs) {
+    if (pack.name != largest.name &&
+        CheckKeepsAll(context_.files, context_.format, kept, {QUORATE_TRY(VerifyIndexOf(pack))})) {
+      redundant.push_back(pack);
+    }
+  }
+  if (!redundant.empty()) {
+    const std::string path = context_.packs() + "/" + largest.name + ".pack";
+    QUORATE_TRY(context_.damage.Reported(VerifyChecksum(context_.files, context_.format, path)));
+    QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
+  }
+  return redundant;
 }
 
 // Joins some of the removable `packs`, and leaves there those that it has replaced. Returns the name of the joint pack.
@@ -181,6 +219,11 @@ Result<std::string> Repacker::RepackChosen(const std::vector<PackFile>& with_dro
     if (CountBytes(packs) > request.bytes_max && without_dropped) {
       packs = QUORATE_TRY(ChooseErasable(with_dropped, request));
     } else if (CountBytes(packs) > request.bytes_max) {
+      if (std::vector<PackFile> redundant = QUORATE_TRY(FindRedundant(packs)); !redundant.empty()) {
+        packs = std::move(redundant);
+        report.packs_repacked = packs.size();
+        return std::string();
+      }
       return Error(Code::kResourceExhausted,
                    "joining packs needs " + std::to_string(CountBytes(packs) >> 20) +
                        " MiB, and the disk has " + std::to_string(request.bytes_max >> 20) +

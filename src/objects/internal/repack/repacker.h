@@ -51,6 +51,9 @@ class Repacker {
   Result<std::string> RepackChosen(const std::vector<PackFile>& with_dropped,
                                    const RepackRequest& request, std::vector<PackFile>& packs,
                                    RepackReport& report);
+  Result<std::vector<PackFile>> FindRedundant(const std::vector<PackFile>& packs);
+  Status IndexAndRetire(const std::vector<PackFile>& replaced, bool has_erased,
+                        const RepackRequest& request);
   bool RenewsIndex(const std::vector<PackFile>& packs, bool is_thrifty) const;
   std::vector<PackFile> ChoosePacks(const std::vector<PackFile>& all,
                                     std::vector<PackFile> removable, bool is_thrifty) const;

@@ -206,7 +206,7 @@ def returning_replica(bench: Bench, cluster: Cluster, folder: pathlib.Path, mega
 
     wait_until(caught_up, "all nodes have the repository", deadline=600)
     away.stop()
-    known = len(away.log())
+    known = len(away.read_log())
     # Of 10 KB each: the others keep 8 MiB of log.
     bench.run(others, "push", prefix="missed", connections=10, operations=PUSHES_MISSED // 10, prebuilt=PUSHES_MISSED // 10, file_bytes=18_000,
               seconds=600, tag=bench.new_tag())
@@ -215,6 +215,6 @@ def returning_replica(bench: Bench, cluster: Cluster, folder: pathlib.Path, mega
     away.start()
     wait_until(caught_up, "the node that was away has caught up", deadline=600)
     sent = (others.metric("quorate_peer_sent_bytes_total") - before) / 1e6
-    copied = "partition copied" in away.log()[known:]
+    copied = "partition copied" in away.read_log()[known:]
     bench.row(f"sent to a node that missed {PUSHES_MISSED} pushes", f"{sent / megabytes:.1%}", "< 5%",
               f"{sent:.1f} MB / {megabytes} MB" + ("" if copied else ", but the log had not been cut"), copied and sent / megabytes < 0.05)

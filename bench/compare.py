@@ -16,6 +16,8 @@ import sys
 import tempfile
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "test"))
+
 from against import compare_builds, first_pushes
 from branch_writers import shared_branch_row
 from churn import churn_rows
@@ -29,6 +31,7 @@ from history import make_history, make_noise
 from imports import import_row
 from jobs import job_rows
 from large import large_rows
+from launcher import Failure
 from lfs import lfs_rows
 from measure import Bench, Engine
 from million import million_rows
@@ -401,6 +404,8 @@ def main() -> None:
                 slow_disk_rows(bench, binary, folder / "slow", arguments.against.resolve())
         else:
             compare_with_git(bench, binary, arguments, folder, servers)
+    except Failure as failure:
+        sys.exit(str(failure))
     finally:
         for server in servers:
             server.stop()

@@ -14,8 +14,9 @@ import tempfile
 import typing
 
 from day import Day, play
+from launcher import Port
 from measure import Bench
-from servers import Quorate, Server, free_port
+from servers import Quorate, Server
 
 SETTINGS = """
 [server]
@@ -42,10 +43,10 @@ class Gitea(Server):
     name = "gitea"
 
     def __init__(self, program: pathlib.Path, home: pathlib.Path) -> None:
-        port = free_port()
+        port = Port()
         account = pwd.getpwuid(os.getuid()) if os.getuid() else pwd.getpwnam("nobody")  # Gitea does not run as root.
         self.options: dict[str, typing.Any] = {"cwd": home, "env": {"HOME": str(home), "USER": account.pw_name, "PATH": os.environ["PATH"]}}
-        (home / "app.ini").write_text(SETTINGS.format(port=port, home=home))
+        (home / "app.ini").write_text(SETTINGS.format(port=port.number, home=home))
         if not os.getuid():
             self.options |= {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": []}
             for path in (home, home / "app.ini"):
@@ -57,9 +58,9 @@ class Gitea(Server):
         # Gitea would hash a password for each request.
         token = self.run(*user, "generate-access-token", "--username=bench", "--scopes=all", "--raw").split()[-1]
         self.process = subprocess.Popen([*gitea, "web"], stdout=subprocess.DEVNULL, **self.options)
-        self.url = f"http://127.0.0.1:{port}"
+        self.url = f"http://{port.address}"
         self.wait("/api/healthz", deadline=120)
-        self.url = f"http://bench:{token}@127.0.0.1:{port}/bench"
+        self.url = f"http://bench:{token}@{port.address}/bench"
 
     def run(self, *command: str) -> str:
         done = subprocess.run(command, capture_output=True, text=True, check=False, **self.options)

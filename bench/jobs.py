@@ -58,7 +58,7 @@ class Jobs:
             node.start()
 
     def wait_logged(self, event: str) -> None:
-        wait_until(lambda: any(event in node.log() for node in self.cluster.nodes), f"a node has logged '{event}'", DEADLINE, 1)
+        wait_until(lambda: any(event in node.read_log() for node in self.cluster.nodes), f"a node has logged '{event}'", DEADLINE, 1)
 
     def wait_archived(self) -> None:
         wait_until(lambda: "archive is up to date" in self.cluster.nodes[0].cluster("status"), "the archive is up to date", DEADLINE, 2)

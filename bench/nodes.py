@@ -1,42 +1,28 @@
 """A cluster of three nodes, each a process of its own on this machine."""
 import json
 import pathlib
-import signal
 import subprocess
-import sys
-import time
 import typing
 from collections.abc import Callable, Iterable, Sequence
 
-from servers import Quorate, Server, free_port
+from launcher import wait_for
+from servers import Quorate, Server
 
 Description = dict[str, typing.Any]  # Of a node or a partition, as `quorate cluster status --json` prints it.
 SIZE = 3
 
 
 def wait_until(done: Callable[[], bool], what: str, deadline: float = 60, interval: float = 0.02) -> None:
-    end = time.monotonic() + deadline
-    while not done():
-        if time.monotonic() > end:
-            sys.exit(f"after {deadline:.0f} s it is still not true that {what}")
-        time.sleep(interval)
+    wait_for(f"this to hold: {what}", done, deadline, interval)
 
 
 class Node(Quorate):
-    """Keeps its addresses when it is started again."""
+    """A member of a cluster."""
 
     def __init__(self, binary: pathlib.Path, folder: pathlib.Path, join: str = "", preload: pathlib.Path | None = None, config: str = "",
                  environment: dict[str, str] | None = None) -> None:
-        self.http, self.peer = (f"127.0.0.1:{free_port()}" for _ in range(2))
-        self.join, self.preload, self.environment = join, preload, environment or {}
-        super().__init__(binary, folder, config=config)
-
-    def command(self) -> list[str | pathlib.Path]:
-        options: list[str | pathlib.Path] = ["--http", self.http, "--peer", self.peer, "--config", self.folder / "config"]
-        return [self.binary, "serve", "--data", self.folder / "data", *options, *(["--join", self.join] if self.join else [])]
-
-    def variables(self) -> dict[str, str]:
-        return self.environment | ({"LD_PRELOAD": str(self.preload), "SLOW_SYNCS": str(self.folder / "delay")} if self.preload else {})
+        variables = (environment or {}) | ({"LD_PRELOAD": str(preload), "SLOW_SYNCS": str(folder / "delay")} if preload else {})
+        super().__init__(binary, folder, config=config, options=["--join", join] if join else [], variables=variables)
 
     def delay_syncs(self, seconds: float) -> None:
         """The node must have preloaded slow_syncs.c."""
@@ -56,22 +42,16 @@ class Node(Quorate):
         """As this node sees it; empty if it does not have it open."""
         return next((partition for partition in self.status()["partitions"] if repository in partition["repositories"]), {})
 
-    def log(self) -> str:
-        return (self.folder / "log").read_text()
-
-    def pause(self) -> None:
-        self.process.send_signal(signal.SIGSTOP)
-
     def bring_back(self) -> None:
         """After kill() or pause()."""
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGCONT)
+        if self.runs():
+            self.resume()
         else:
             self.start()
 
     def stop(self) -> None:
-        if self.process.poll() is None:
-            self.bring_back()  # A paused process would not end.
+        if self.runs():
+            self.resume()  # A paused process would not end.
         super().stop()
 
 

@@ -14,10 +14,11 @@ import urllib.request
 from collections.abc import Callable
 
 from grpc_client import GrpcClient, message
+from launcher import Port
 from measure import Bench
 from rails_stub import start_rails
 from raw_client import RawClient
-from servers import Quorate, Server, free_port, git
+from servers import Quorate, Server, git
 
 TOKEN = "the token of the benchmark"
 COMMITS = 40  # The calls take turns among the newest ones.
@@ -36,10 +37,10 @@ class Storage:
         folder.mkdir(parents=True)
         (folder / "token").touch(mode=0o600)
         (folder / "token").write_text(TOKEN)
-        port = free_port()
-        config = f'[gitlab]\nlisten = "127.0.0.1:{port}"\ntoken_file = "{folder / "token"}"\n'
+        self.port = Port()
+        config = f'[gitlab]\nlisten = "{self.port.address}"\ntoken_file = "{folder / "token"}"\n'
         self.server = Quorate(binary, folder, config=config + f'url = "{start_rails()}"\nsecret_file = "{folder / "token"}"\n')
-        self.client = GrpcClient(port, TOKEN)
+        self.client = GrpcClient(self.port.number, TOKEN)
 
     def load(self, name: str, source: pathlib.Path) -> bytes:
         """Returns the message that names the repository."""

@@ -122,7 +122,7 @@ def fourth_node(bench: Bench, cluster: Cluster) -> None:
         return float(statistics.median(result["cpu_seconds"] / result["operations"] * 1000 for result in results))
 
     def moves() -> int:
-        return len({partition for node in cluster.nodes for partition in re.findall(r"replica moves.* partition=(\d+)", node.log())})
+        return len({partition for node in cluster.nodes for partition in re.findall(r"replica moves.* partition=(\d+)", node.read_log())})
 
     alone = push()
     fourth = Node(cluster.binary, cluster.folder / "node4", cluster.nodes[0].peer)

@@ -31,8 +31,8 @@ class FarNode(Node):
         self.links = links
         super().__init__(binary, folder, join)
 
-    def command(self) -> list[str | pathlib.Path]:
-        return [*super().command(), "--advertise", self.links.relay(self.peer), "--advertise-http", self.links.relay(self.http)]
+    def serve_command(self) -> list[str | pathlib.Path]:
+        return [*super().serve_command(), "--advertise", self.links.relay(self.peer), "--advertise-http", self.links.relay(self.http)]
 
 
 class Client:

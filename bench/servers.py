@@ -1,24 +1,20 @@
 """The servers that the benchmarks drive, each a process of its own on a free port of loopback."""
 import json
+import math
 import os
 import pathlib
-import signal
-import socket
 import subprocess
 import sys
 import time
 import typing
 import urllib.error
 import urllib.request
+from collections.abc import Sequence
+
+import launcher
+from launcher import Port, wait_for
 
 TICKS = os.sysconf("SC_CLK_TCK")
-
-
-def free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        port: int = probe.getsockname()[1]
-        return port
 
 
 def git(*arguments: str, folder: pathlib.Path | None = None, variables: dict[str, str] | None = None) -> str:
@@ -90,40 +86,27 @@ class Server:
                 self.process.wait()
 
 
-class Quorate(Server):
-    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, mode: str = "raft", config: str = "") -> None:
-        self.name = f"quorate ({folder.name})"
-        self.binary, self.folder, self.mode, self.config = binary, folder, mode, config
+class Quorate(Server, launcher.Node):
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, mode: str = "raft", config: str = "", options: Sequence[str] = (),
+                 variables: dict[str, str] | None = None) -> None:
+        super().__init__(binary, f"quorate ({folder.name})", folder / "data", folder / "node.log")
+        self.folder, self.url, self.config, self.environment = folder, f"http://{self.http}", config, os.environ | (variables or {})
+        self.options = [*options, *([] if mode == "raft" else ["--log-mode", mode])]
         self.start()
 
     def start(self) -> None:
-        self.folder.mkdir(parents=True, exist_ok=True)
-        (self.folder / "config").write_text(self.config)
+        """Returns at the first answer of the node, even if it is not ready: it may wait for other nodes."""
+        def serves() -> bool:
+            self.check_running()
+            return "quorate: serving " in self.new_log()
+
+        if self.log.exists():
+            self.new_log()  # Reading the lines of the previous process must not count as time of this start.
         begin = time.monotonic()
-        with open(self.folder / "out", "w") as output, open(self.folder / "log", "a") as log:
-            self.process = subprocess.Popen(self.command(), stdout=output, stderr=log, env=os.environ | self.variables())
-        while True:
-            first = (self.folder / "out").read_text().partition("serving ")[2].split()
-            if first:
-                break
-            if self.process.poll() is not None:
-                sys.exit(f"{self.name} did not start: {(self.folder / 'log').read_text()[-500:]}")
-            time.sleep(0.001)
-        self.url = first[0]
+        self.launch()
+        wait_for(f"{self.name} to serve", serves, seconds=math.inf, interval=0.001)
         self.wait("/readyz")
         self.ready_seconds = time.monotonic() - begin
-
-    def command(self) -> list[str | pathlib.Path]:
-        command: list[str | pathlib.Path] = [self.binary, "serve", "--data", self.folder / "data", "--http", "127.0.0.1:0", "--peer", "127.0.0.1:0",
-                                             "--config", self.folder / "config"]
-        return command if self.mode == "raft" else [*command, "--log-mode", self.mode]
-
-    def variables(self) -> dict[str, str]:
-        return {}
-
-    def kill(self) -> None:
-        self.process.send_signal(signal.SIGKILL)
-        self.process.wait()
 
     def create(self, name: str, object_format: str = "sha1") -> None:
         request = urllib.request.Request(self.url + "/api/v1/repositories", json.dumps({"name": name, "object_format": object_format}).encode(),
@@ -150,8 +133,8 @@ class HttpBackend(Server):
     def __init__(self, folder: pathlib.Path) -> None:
         self.repositories = folder / "repositories"
         self.repositories.mkdir(parents=True)
-        port = free_port()
-        self.url = f"http://127.0.0.1:{port}"
+        port = Port()
+        self.url = f"http://{port.address}"
         backend = pathlib.Path(git("--exec-path").strip()) / "git-http-backend"
         (folder / "gitconfig").write_text(
             "[core]\n\tfsync = all\n\tfsyncMethod = fsync\n[http]\n\treceivepack = true\n[gc]\n\tauto = 0\n"
@@ -159,7 +142,7 @@ class HttpBackend(Server):
         (folder / "lighttpd.conf").write_text(f'''
 server.modules = ("mod_setenv", "mod_alias", "mod_cgi")
 server.document-root = "{self.repositories}"
-server.port = {port}
+server.port = {port.number}
 server.bind = "127.0.0.1"
 server.max-keep-alive-requests = 1000000
 server.max-keep-alive-idle = 600

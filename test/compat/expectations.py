@@ -5,15 +5,6 @@ import os
 import re
 
 
-class Missing(Exception):
-    pass
-
-
-def need(holds: object, otherwise: str) -> None:
-    if not holds:
-        raise Missing(otherwise)
-
-
 def last_line(text: str) -> str:
     return text.strip().rpartition("\n")[2][:300]
 

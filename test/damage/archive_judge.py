@@ -7,8 +7,9 @@ from pathlib import Path
 
 import client
 from content import Content, Push, refs_after
+from launcher import Failure
 from processes import Cluster, Node
-from programs import BrokenPromiseError, RefusedError, eventually, promise, refusal_of, require
+from programs import RefusedError, eventually, promise, refusal_of, require
 from steps import expire
 from subject import Subject
 
@@ -57,7 +58,7 @@ class ArchiveJudge:
         restored = self._restores_or_is_reported()
         refusal_of(expire, self.cluster)
         if restored and (refusal := refusal_of(self._restore, self.subjects)):
-            raise BrokenPromiseError(f"the archive could be restored until it expired: {refusal}")
+            raise Failure(f"the archive could be restored until it expired: {refusal}")
         return restored
 
     def _has_last_push(self, subject: Subject) -> bool:

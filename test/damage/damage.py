@@ -18,18 +18,20 @@ import zlib
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+
 from cases import Place, Plan, Role, list_cases, plan_trials
 from content import Content
 from faults import Fault
+from launcher import Failure, interrupted, make_folder
 from libraries import build_library
 from processes import Product
-from programs import BrokenPromiseError, RefusedError, interrupted
+from programs import RefusedError
 from report import Report
 from template import Template
 from trial import CONTROL, Trial
 
 REPOSITORIES_MAX = 12  # In one cluster.
-MEMORY = Path("/dev/shm")
 
 
 def positive(text: str) -> int:
@@ -66,12 +68,6 @@ def parse_arguments() -> argparse.Namespace:
 def is_selected(name: str, arguments: argparse.Namespace) -> bool:
     index, count = arguments.shard
     return zlib.crc32(name.encode()) % count == index - 1 and any(fnmatch.fnmatchcase(name, pattern) for pattern in arguments.only or ["*"])
-
-
-def make_folder(jobs: int) -> Path:
-    """In memory if there is room, because each node syncs its whole file system every few seconds."""
-    fits = "TMPDIR" not in os.environ and os.access(MEMORY, os.W_OK) and shutil.disk_usage(MEMORY).free > jobs << 30
-    return Path(tempfile.mkdtemp(prefix="damage-", dir=MEMORY if fits else None))
 
 
 def run_trials(plans: list[Plan], products: dict[bool, Product], arguments: argparse.Namespace, folder: Path, report: Report) -> None:
@@ -121,13 +117,13 @@ def main() -> int:
     arguments = parse_arguments()
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, interrupt)
-    folder = make_folder(arguments.jobs)
+    folder = make_folder("damage", needed_bytes=arguments.jobs << 30)
     if arguments.keep:
         print(f"damage: data and logs stay in {folder}", file=sys.stderr)
     try:
         with tempfile.TemporaryDirectory() as libraries:  # The file system of `folder` may forbid programs.
             return run_cases(arguments, folder, Path(libraries))
-    except (BrokenPromiseError, RefusedError) as error:
+    except (Failure, RefusedError) as error:
         print(f"damage: cannot set up: {error}", file=sys.stderr)
         return 1
     except KeyboardInterrupt:

@@ -1,15 +1,13 @@
 """The processes of one cluster on loopback, and their HTTP interface."""
 
 import dataclasses
-import http.client
 import json
-import socket
-import subprocess
-import time
 from pathlib import Path
 from typing import Any, Self
 
-from programs import ENVIRONMENT, PATIENCE, BrokenPromiseError, RefusedError, eventually, interrupted, require, run, stretch
+import launcher
+from launcher import ENVIRONMENT, PATIENCE
+from programs import eventually, require, run, stretch
 
 Json = dict[str, Any]
 FOUNDERS = (1, 2, 3)
@@ -35,87 +33,34 @@ class Product:
         return run(self.binary, *words, variables=self.variables)
 
 
-class Port:
-    """Stays bound while no node listens. Copies of one cluster would accept each other if a port went from one to the next."""
-
-    def __init__(self) -> None:
-        self.socket = socket.socket()
-        self.socket.bind(("127.0.0.1", 0))
-        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        self.number: int = self.socket.getsockname()[1]
-        self.address = f"127.0.0.1:{self.number}"
-
-
-def read_body(response: http.client.HTTPResponse) -> bytes:
-    """A job that waits sends progress for ever, so the timeout of the socket would not end it."""
-    begun, body = time.monotonic(), b""
-    while piece := response.read1():
-        body += piece
-        if interrupted.is_set():
-            raise KeyboardInterrupt
-        if time.monotonic() - begun > stretch(PATIENCE / 2):
-            raise TimeoutError(body[-200:])
-    if response.length:
-        raise http.client.IncompleteRead(body)
-    return body
-
-
-class Node:
+class Node(launcher.Node):
     def __init__(self, product: Product, data: Path) -> None:
-        self.product, self.data, self.name, self.log = product, data, data.name, data.with_suffix(".log")
-        self.http, self.peer = Port(), Port()
-        self.advertised = self.peer.address
-        self.url = f"http://{self.http.address}"
-        self.process: subprocess.Popen[bytes] | None = None
+        super().__init__(product.binary, data.name, data, data.with_suffix(".log"))
+        self.product, self.advertised, self.url = product, self.peer, f"http://{self.http}"
 
     def start(self, join: str = "", archive: Path | None = None, scrubs: bool = False) -> None:
-        configuration = self.data.with_suffix(".toml")
-        configuration.write_text(CONFIGURATION.format(scrub_ms=1000 if scrubs else 0, target=archive or ""))
-        command = [str(self.product.binary), "serve", "--data", str(self.data), "--config", str(configuration)]
-        command += ["--http", self.http.address, "--peer", self.peer.address, "--advertise", self.advertised, *(["--join", join] if join else [])]
-        with self.log.open("a") as log:
-            self.process = subprocess.Popen(command, stdout=log, stderr=log, env=ENVIRONMENT | self.product.variables)
+        self.config = CONFIGURATION.format(scrub_ms=1000 if scrubs else 0, target=archive or "")
+        self.options = ["--advertise", self.advertised, *(["--join", join] if join else [])]
+        self.environment = ENVIRONMENT | self.product.variables
+        self.launch()
 
     def exit_status(self) -> int | None:
-        assert self.process
         return self.process.poll()
 
-    def runs(self) -> bool:
-        return self.process is not None and self.process.poll() is None
-
-    def last_words(self) -> str:
-        return self.log.read_text(errors="replace").strip().rpartition("\n")[2]
-
-    def check_runs(self) -> None:
-        if not self.runs():
-            raise BrokenPromiseError(f"{self.name} has ended with status {self.exit_status()}: {self.last_words()}")
-
     def require_ready(self) -> None:
-        self.check_runs()
+        self.check_running()
         self.request("GET", "/readyz")
 
     def stop(self) -> None:
-        assert self.process
+        """Accepts any exit status, because the trial judges it."""
         self.process.terminate()
         eventually(lambda: require(not self.runs(), f"{self.name} does not stop"))
 
-    def kill(self) -> None:
-        if self.process:
-            self.process.kill()
-            self.process.wait()
-
     def request(self, method: str, path: str, body: bytes | None = None, content_type: str = "application/json") -> bytes:
-        connection = http.client.HTTPConnection(self.http.address, timeout=stretch(PATIENCE))
-        try:
-            connection.request(method, path, body, {"Content-Type": content_type})
-            response = connection.getresponse()
-            answer = read_body(response)
-        except (OSError, http.client.HTTPException) as error:
-            raise RefusedError(f"{self.name}: {method} {path}: {error!r}") from error
-        finally:
-            connection.close()
-        require(response.status < 300, f"{self.name}: {method} {path}: {response.status} {answer[:400].decode(errors='replace').strip()}")
-        return answer
+        seconds = stretch(PATIENCE)
+        answer = launcher.request(self.http, method, path, body, {"Content-Type": content_type}, seconds=seconds, body_seconds=seconds / 2)
+        require(0 < answer.status < 300, f"{self.name}: {method} {path}: {answer.status} {answer.body[:400].decode(errors='replace').strip()}")
+        return answer.body
 
     def post(self, route: str, **members: object) -> Json:
         """Of a job, returns the result."""
@@ -134,7 +79,7 @@ class Cluster:
         self.nodes = {number: Node(product, folder / f"node{number}") for number in FOUNDERS}
         for number, original in copy_of.nodes.items() if copy_of else ():
             self.nodes[number].advertised = original.advertised
-            product.variables[f"PORT_{original.peer.number}"] = str(self.nodes[number].peer.number)  # For surroundings.c.
+            product.variables[f"PORT_{original.peer_port.number}"] = str(self.nodes[number].peer_port.number)  # For surroundings.c.
         self.victim = self.nodes.get(victim)
         self.witness = self.nodes[3]  # Is never the victim.
         self.join = ",".join(node.advertised for node in self.nodes.values())
@@ -165,7 +110,7 @@ class Cluster:
         self.nodes[number].start(self.join, self.archive)
 
     def status(self) -> "Status":
-        self.witness.check_runs()
+        self.witness.check_running()
         return Status(self, json.loads(self.witness.request("GET", "/api/v1/cluster")))
 
     def require_healthy(self) -> None:

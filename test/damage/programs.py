@@ -2,26 +2,19 @@
 
 import os
 import subprocess
-import threading
 import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import TypeVar
 
-PATIENCE = 120  # Seconds for what must happen. Only a failing case waits so long.
-GRACE = 30  # Seconds for what a fault may prevent. Their end never fails a case.
-ENVIRONMENT = {"PATH": os.environ["PATH"], "HOME": "/nonexistent", "LC_ALL": "C", "GIT_CONFIG_NOSYSTEM": "1", "GIT_TERMINAL_PROMPT": "0"}
-T = TypeVar("T")
+from launcher import ENVIRONMENT, PATIENCE, Failure, interrupted
 
-interrupted = threading.Event()
+GRACE = 30  # Seconds for what a fault may prevent. Their end never fails a case.
+T = TypeVar("T")
 
 
 class RefusedError(Exception):
     """A request has failed, or a condition does not hold. That may change."""
-
-
-class BrokenPromiseError(Exception):
-    """The product has done what no fault excuses."""
 
 
 def require(condition: object, otherwise: str) -> None:
@@ -30,8 +23,9 @@ def require(condition: object, otherwise: str) -> None:
 
 
 def promise(condition: object, otherwise: str) -> None:
+    """Fails the case: the product has done what no fault excuses."""
     if not condition:
-        raise BrokenPromiseError(otherwise)
+        raise Failure(otherwise)
 
 
 def stretch(seconds: float) -> float:
@@ -45,7 +39,7 @@ def run(*command: str | Path, given: bytes = b"", variables: dict[str, str] | No
     try:
         done = subprocess.run(command, input=given, capture_output=True, env=ENVIRONMENT | (variables or {}), timeout=stretch(PATIENCE), check=False)
     except subprocess.TimeoutExpired as late:
-        raise BrokenPromiseError(f"{name} does not end") from late
+        raise Failure(f"{name} does not end") from late
     if done.returncode != 0:
         text = " ".join((done.stdout[-400:] + done.stderr[-400:]).decode(errors="replace").split())
         promise(done.returncode > 0 or command[0] == "git", f"{name} crashes with signal {-done.returncode}: {text}")

@@ -31,7 +31,7 @@ def require_complete(folder: Path, content: Content, pushes: list[Push]) -> None
 def find_cure(victim: Node) -> list[str]:
     """The command that a node names when it ends because of its disk."""
     promise(victim.exit_status() == 1, f"{victim.name} ends with status {victim.exit_status()}: {victim.last_words()}")
-    commands = COMMAND.findall(victim.log.read_text(errors="replace"))
+    commands = COMMAND.findall(victim.read_log())
     promise(commands, f"{victim.name} ends, and names no command that brings it back: {victim.last_words()}")
     return shlex.split(commands[-1])
 
@@ -51,7 +51,7 @@ class ReplicaJudge:
     def judge_intact(self, subject: Subject) -> None:
         def require_unharmed() -> None:
             for node in self.cluster.intact_nodes():
-                node.check_runs()
+                node.check_running()
             voters = [node for node in self.cluster.status().voters(subject.name) if node is not self.cluster.victim]
             require(len(voters) >= 2, "fewer than two replicas are left beside the damaged one")
             for node in voters:

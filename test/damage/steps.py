@@ -9,8 +9,9 @@ from collections.abc import Callable
 
 import client
 from content import Content, Push, lfs_id
+from launcher import PATIENCE
 from processes import Cluster, Node
-from programs import GRACE, PATIENCE, eventually, promise, refusal_of, require
+from programs import GRACE, eventually, promise, refusal_of, require
 from subject import Subject
 
 JOINT_INDEX = "pack-" + "[0-9a-f]" * 40 + ".idx"

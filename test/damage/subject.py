@@ -6,7 +6,8 @@ from collections.abc import Iterator
 
 from content import Push
 from faults import Damage
-from programs import BrokenPromiseError, RefusedError
+from launcher import Failure
+from programs import RefusedError
 
 
 @dataclasses.dataclass
@@ -26,5 +27,5 @@ class Subject:
         """Records a failure and goes on, so that one trial shows every promise that the fault breaks."""
         try:
             yield
-        except (BrokenPromiseError, RefusedError) as error:
+        except (Failure, RefusedError) as error:
             self.failures.append(f"{heading}: {self.name}: {error}")

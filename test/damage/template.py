@@ -58,7 +58,7 @@ class Template:
         cluster = self.cluster
         cluster.archive.mkdir(parents=True)
         for node in cluster.nodes.values():
-            node.start("" if node is self._leader else self._leader.peer.address, cluster.archive, scrubs=True)
+            node.start("" if node is self._leader else self._leader.peer, cluster.archive, scrubs=True)
             eventually(node.require_ready)
         eventually(cluster.require_healthy)
 

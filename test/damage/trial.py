@@ -12,8 +12,9 @@ import client
 from archive_judge import ArchiveJudge
 from cases import Case, Place, Plan, Role
 from faults import Damage
+from launcher import Failure
 from processes import Cluster, Node, Product
-from programs import GRACE, BrokenPromiseError, RefusedError, eventually, refusal_of, require
+from programs import GRACE, RefusedError, eventually, refusal_of, require
 from replica_judge import ReplicaJudge
 from steps import Steps
 from subject import Subject
@@ -66,7 +67,7 @@ class Trial:
         try:
             with self.cluster:
                 self._play()
-        except (BrokenPromiseError, RefusedError) as error:
+        except (Failure, RefusedError) as error:
             for subject in self.subjects:
                 subject.failures.append(str(error))
         for subject in self.subjects:

@@ -5,18 +5,16 @@ import os
 import shutil
 import subprocess
 import sys
-import time
 from collections.abc import Callable
 from pathlib import Path
 from typing import NoReturn
 
+import launcher
+from launcher import Failure
+
 SOURCE = Path(__file__).resolve().parents[2]
 PROGRAMS = {"kubernetes": ("etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubectl", "helm"), "traefik": ("traefik",)}
 PACKAGES = {"kubernetes": ("kubernetes-server=1.34", "kubernetes-client=1.34", "etcd", "kubernetes-helm=4"), "traefik": ("traefik=3.7",)}
-
-
-class Failure(Exception):
-    """A check of the test has failed."""
 
 
 def check(condition: object, message: str) -> None:
@@ -42,15 +40,11 @@ def run(*command: str | Path, given: str = "", env: dict[str, str] | None = None
 
 def spawn(log: Path, *command: str | Path) -> subprocess.Popen[bytes]:
     """In a session of its own, which Linux gives its own share of the processors, as it does for a container."""
-    with log.open("ab") as output:
-        return subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, start_new_session=True)
+    return launcher.spawn(log, *command, own_session=True)
 
 
 def wait_for(what: str, condition: Callable[[], object], seconds: float = 180) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        check(time.monotonic() < deadline, f"waited {seconds} s for {what}")
-        time.sleep(0.1)
+    launcher.wait_for(what, condition, seconds, interval=0.1)
 
 
 def find_programs(group: str) -> None:

@@ -10,7 +10,8 @@ import time
 from pathlib import Path
 
 from control_plane import CORE
-from machine import SOURCE, Failure, attempt, check, run, spawn, wait_for
+from launcher import Failure
+from machine import SOURCE, attempt, check, run, spawn, wait_for
 from network import DOMAIN, Network
 from release import HOST, NAME, Clone, Release, is_ready
 from stories import status_of, step

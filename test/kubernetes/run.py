@@ -12,10 +12,13 @@ import tempfile
 import time
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+
 import stories
 from containers import Image
 from control_plane import ControlPlane
-from machine import SOURCE, Failure, check, find_programs, isolate, run, unpacked
+from launcher import Failure
+from machine import SOURCE, check, find_programs, isolate, run, unpacked
 from machines import Machines
 from network import Network
 from release import Release

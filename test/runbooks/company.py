@@ -6,7 +6,7 @@ import threading
 
 import comparison
 import sizes
-from expectations import need
+from launcher import need
 from programs import git, token_in
 from repository import HIDDEN, MAIN, Repository
 

@@ -6,7 +6,8 @@ import tempfile
 from pathlib import Path
 
 import clients
-from expectations import is_whole, last_line, mending_in, need
+from expectations import is_whole, last_line, mending_in
+from launcher import need
 from programs import git, references, run
 from repository import MAIN, lfs_path
 

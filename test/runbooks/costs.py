@@ -3,10 +3,8 @@
 import dataclasses
 
 import sizes
-from clients import WalkError
-from expectations import need
 from installation import Installation
-from nodes import wait_for
+from launcher import Failure, need, wait_for
 
 SLACK_BYTES = sizes.INHERITED_BYTES * 3 // 8  # Commits, indexes and the runbook's own pushes. Less than one inherited pack or LFS file.
 IDLE_BYTES_PER_SECOND = 100_000  # Heartbeats, the status, and the listings of the bucket.
@@ -49,8 +47,8 @@ def check_costs(cluster, budget, data, moved, seconds, pushed):
     # A replaced replica, and the packs before a repack, go a little later.
     try:
         wait_for(f"the objects of each node to take at most {limit:.0f} bytes", lambda: object_bytes(cluster) <= limit)
-    except WalkError as failure:
-        raise WalkError(f"{failure} instead of {object_bytes(cluster)}\n{describe_objects(cluster)}") from None
+    except Failure as failure:
+        raise Failure(f"{failure} instead of {object_bytes(cluster)}\n{describe_objects(cluster)}") from None
 
 
 def describe_objects(cluster: Installation) -> str:

@@ -7,9 +7,8 @@ from pathlib import Path
 
 import sizes
 from comparison import compare_export, compare_nothing_forbidden, compare_repository, files_with
-from expectations import need
 from installation import Node
-from nodes import wait_for
+from launcher import need, wait_for
 from programs import git, references
 
 FOLDER_NUMBERS = 2**40  # The folder of a replica has its partition's number plus a multiple of this.

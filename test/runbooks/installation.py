@@ -9,11 +9,12 @@ import sys
 import threading
 import time
 import urllib.parse
+from pathlib import Path
 
 import clients
-from expectations import last_line, need
+import launcher
+from launcher import need, wait_for
 from neighbours import Neighbours
-from nodes import reserve_port, wait_for
 from programs import from_manual, run, token_in
 from slow_links import SlowLinks
 
@@ -36,36 +37,27 @@ keep = "30d"
 """
 
 
-class Node:
+class Node(launcher.Node):
     def __init__(self, cluster):
-        self.cluster, self.name, self.process = cluster, f"machine-{len(cluster.machines) + 1}", None
-        self.data, self.log = cluster.folder / self.name / "data", cluster.folder / f"{self.name}.log"
-        cluster.disks.add(self.data.parent)
-        self.socket, self.log_bytes_read = self.data / "admin.sock", 0
-        self.reservations = [reserve_port() for _ in range(2)]
-        self.http, self.peer = (one.getsockname()[1] for one in self.reservations)
-        self.address = cluster.links.relay(f"127.0.0.1:{self.peer}")
+        name = f"machine-{len(cluster.machines) + 1}"
+        super().__init__(Path("quorate"), name, cluster.folder / name / "data", cluster.folder / f"{name}.log")
+        self.cluster, self.address = cluster, cluster.links.relay(self.peer)
         self.in_use = threading.Lock()  # By a client that pushes in the background.
+        cluster.disks.add(self.data.parent)
         cluster.machines.append(self)
 
-    def command(self):
+    def serve_command(self):
         others = [node.address for node in self.cluster.nodes if node is not self]
-        config = self.cluster.folder / f"{self.name}.toml"
-        config.write_text(f'[server]\nurl = "http://127.0.0.1:{self.http}"{self.cluster.config}')
-        command = ["quorate", "serve", "--data", self.data, "--config", config, "--http", f"127.0.0.1:{self.http}"]
-        return command + ["--peer", f"127.0.0.1:{self.peer}", "--advertise", self.address] + (["--join", ",".join(others)] if others else [])
+        self.config = f'[server]\nurl = "http://{self.http}"{self.cluster.config}'
+        self.options = ["--advertise", self.address, *(["--join", ",".join(others)] if others else [])]
+        return super().serve_command()
 
     def start(self, takes_clients=True):
-        with self.log.open("a") as log:
-            self.process = subprocess.Popen(self.command(), stdin=subprocess.DEVNULL, stdout=log, stderr=log)
-        wait_for(f"{self.name} to serve", self.is_ready)
+        self.launch()
+        self.await_ready()
         if takes_clients:
             self.take_clients()
         return self
-
-    def is_ready(self):
-        need(self.process.poll() is None, f"{self.name} has ended: {last_line(self.log.read_text())}")
-        return clients.http(self, "GET", "/readyz").is_done
 
     def take_clients(self):
         self.cluster.nodes = [*self.cluster.nodes, self]
@@ -77,15 +69,12 @@ class Node:
 
     def stop(self):
         self.withdraw()
-        self.process.terminate()
-        wait_for(f"{self.name} to end", lambda: self.process.poll() is not None)
-        need(self.process.returncode == 0, f"{self.name} exits with {self.process.returncode}: {last_line(self.log.read_text())}")
+        super().stop()
 
     def kill(self):
         self.withdraw()
-        need(self.process.poll() is None, f"{self.name} has ended: {last_line(self.log.read_text())}")
-        self.process.kill()
-        self.process.wait()
+        self.check_running()
+        super().kill()
 
     def lose(self):
         self.kill()
@@ -98,15 +87,10 @@ class Node:
         return clients.http(self, "GET", "/api/v1" + path).json()
 
     def url(self, name, token=None):
-        return f"http://x:{token or self.cluster.token}@127.0.0.1:{self.http}/{name}.git"
+        return f"http://x:{token or self.cluster.token}@{self.http}/{name}.git"
 
     def open_repositories(self):
         return float(re.search(rb"^quorate_partitions_open (\S+)", clients.http(self, "GET", "/metrics").require().body, re.MULTILINE)[1])
-
-    def new_log(self):
-        text = self.log.read_bytes()[self.log_bytes_read :]
-        self.log_bytes_read += len(text)
-        return text.decode(errors="replace")
 
     def files(self):
         """Paths and sizes. Hard links count once, and the node may delete any of them meanwhile."""
@@ -168,7 +152,7 @@ class Installation:
         return self.random.choice(self.nodes)
 
     def shell(self, line, **options):
-        variables = {"QUORATE_SERVER": self.nodes and f"http://127.0.0.1:{self.any_node().http}", "QUORATE_TOKEN": self.token}
+        variables = {"QUORATE_SERVER": self.nodes and f"http://{self.any_node().http}", "QUORATE_TOKEN": self.token}
         with (self.folder / "commands.log").open("a") as log:
             print(time.strftime("%T", time.gmtime()), variables["QUORATE_SERVER"], line, file=log)
         environment = os.environ | {name: value for name, value in variables.items() if value}
@@ -201,6 +185,6 @@ class Installation:
         }
 
     def end(self):
-        for process in filter(None, [node.process for node in self.machines] + self.neighbours):
+        for process in [node.process for node in self.machines if node.runs()] + self.neighbours:
             process.kill()
             process.wait()

@@ -3,9 +3,9 @@
 import shutil
 
 from comparison import compare_served
-from expectations import need
 from installation import Node
-from nodes import META, wait_for
+from launcher import need, wait_for
+from nodes import META
 from programs import run
 
 
@@ -63,7 +63,7 @@ def replace_disk(company):
 def add_and_remove_node(company):
     cluster, leaving, misplaced = company.cluster, company.cluster.any_node(), Node(company.cluster)
     misplaced.http = leaving.http
-    need("Address already in use" in run(*misplaced.command(), statuses=(1,)).stderr, "a node does not name its busy port")
+    need("Address already in use" in run(*misplaced.serve_command(), statuses=(1,)).stderr, "a node does not name its busy port")
     need(len(leaving.api("/cluster")["nodes"]) == 3, "a node that cannot serve clients has joined")
     with company.clients_pushing():
         cluster.grow_to(4)

@@ -7,7 +7,7 @@ import signal
 import subprocess
 
 from clients import ROOT
-from expectations import Missing, need
+from launcher import Failure, need
 
 COMMAND_SECONDS = 300  # Only a command that never ends takes so long.
 
@@ -33,7 +33,7 @@ def run(*words, given=None, typed=None, statuses=(0,), **options):
         try:
             output, errors = (stream.decode(errors="replace") for stream in child.communicate(given, COMMAND_SECONDS))
         except subprocess.TimeoutExpired as late:
-            raise Missing(f"`{line}` does not end: {((late.stdout or b'') + (late.stderr or b''))[-1000:]}") from None
+            raise Failure(f"`{line}` does not end: {((late.stdout or b'') + (late.stderr or b''))[-1000:]}") from None
         finally:
             if child.returncode is None:
                 with contextlib.suppress(ProcessLookupError):

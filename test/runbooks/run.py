@@ -12,18 +12,17 @@ import time
 import traceback
 from pathlib import Path
 
-sys.path += [str(Path(__file__).resolve().parents[2] / folder) for folder in ("test/walk", "test/compat", "bench")]
+sys.path += [str(Path(__file__).resolve().parents[2] / folder) for folder in ("test", "test/walk", "test/compat", "bench")]
 
-from clients import WalkError
 from company import Company
 from comparison import compare
 from costs import BUDGETS, check_costs, object_bytes
 from data_runbooks import export_and_import, purge, repair_damage, restore_everything, restore_repository
 from disks import Disks, enter_own_mounts
-from expectations import Missing, isolate_git
+from expectations import isolate_git
 from installation import BUCKET_PYTHON, Installation
+from launcher import Failure, make_folder, wait_for
 from node_runbooks import add_and_remove_node, change_replicas, recover, replace_disk, replace_node
-from nodes import make_folder, wait_for
 
 IN_ANY_ORDER = [
     replace_node,
@@ -127,7 +126,7 @@ def main():
         prepare_environment(folder, options.binary)
         follow_runbooks(cluster, options)
         has_passed = True
-    except (Missing, WalkError) as failure:
+    except Failure as failure:
         places = [f"{Path(frame.filename).name}:{frame.lineno}" for frame in traceback.extract_tb(failure.__traceback__)]
         print(f"\nseed {options.seed} FAILED: {failure}\nat {' '.join(places[2:])}")
         for node in cluster.nodes:

@@ -3,7 +3,7 @@
 import re
 
 from clients import ROOT
-from expectations import need
+from launcher import need
 
 
 def constant(file, name):

@@ -7,8 +7,9 @@ import shutil
 import time
 
 from gitlab_writer import NAME, GitLabWriter
+from launcher import need
 from model import Model, Repository
-from processes import Node, eventually, expect, output_of, run
+from processes import Node, eventually, output_of, run
 from rails import Rails
 from receiver import Receiver
 from writer import Writer
@@ -65,7 +66,7 @@ def find_missing_learners(node: Node) -> str:
     status = json.loads(output_of(node.command("cluster", "status", "--json")))
     replicas = {one["id"] for one in status["nodes"] if one["read_replica"]}
     for partition in status["partitions"]:
-        expect(not replicas & {partition["leader"], *partition["voters"]}, f"the read replica votes or leads: {partition}")
+        need(not replicas & {partition["leader"], *partition["voters"]}, f"the read replica votes or leads: {partition}")
     missing = [partition["id"] for partition in status["partitions"] if not replicas & set(partition["learners"])]
     return f"the read replica lacks the partitions {missing}" if missing else ""
 
@@ -79,13 +80,13 @@ def find_lag(node: Node) -> str:
 def check_end(node: Node, model: Model, tips: Tips, unruly: Writer, folder: pathlib.Path) -> None:
     for repository in model.existing(time.time()):
         restored = read_whole(node, repository, model.tokens["ann"], folder)
-        expect(restored == tips[repository.name], f"{repository.name} had {tips[repository.name]}, and is restored with {restored}")
+        need(restored == tips[repository.name], f"{repository.name} had {tips[repository.name]}, and is restored with {restored}")
         repository.path_lock.check(node, repository.names[-1], model.tokens["ann"])
         pushed = unruly.send(node, repository.names[-1], "main", restored.get("main"), unruly.make_commit(None))
-        expect("protected" in pushed.stderr, f"{repository.name} is restored without its rule: {pushed.stderr}")
+        need("protected" in pushed.stderr, f"{repository.name} is restored without its rule: {pushed.stderr}")
     name = model.existing(time.time())[0].name
     for token, is_valid in {**model.spare_tokens, "": False}.items():
-        expect((node.read(name, token) is not None) == is_valid, f"after the restore, a token is {'refused' if is_valid else 'accepted'}")
+        need((node.read(name, token) is not None) == is_valid, f"after the restore, a token is {'refused' if is_valid else 'accepted'}")
 
 
 def check_moment(node: Node, model: Model, moment: int, folder: pathlib.Path) -> None:
@@ -98,4 +99,4 @@ def check_moment(node: Node, model: Model, moment: int, folder: pathlib.Path) ->
 
 def check_deleted(node: Node, model: Model, spoiled: set[str]) -> None:
     for name in set(model.free_names()) - spoiled:
-        expect(node.command("repo", "info", name).returncode, f"{name} was deleted, and is restored")
+        need(node.command("repo", "info", name).returncode, f"{name} was deleted, and is restored")

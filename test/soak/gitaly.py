@@ -10,7 +10,8 @@ import h2.config
 import h2.connection
 import h2.events
 import h2.exceptions
-from processes import PATIENCE, BrokenPromiseError
+from launcher import Failure
+from processes import PATIENCE
 
 TOKEN = "the-token-of-the-soak-test"
 OK, UNAVAILABLE = "0", "14"
@@ -96,7 +97,7 @@ def call(address: str, method: str, requests: list[bytes], confirmation: bytes |
         try:
             one.run(requests, confirmation)
         except TimeoutError as late:
-            raise BrokenPromiseError(f"{method} at {address} does not end") from late
+            raise Failure(f"{method} at {address} does not end") from late
         except (OSError, h2.exceptions.ProtocolError):  # This library takes nothing after the GOAWAY of a planned stop.
             pass
         return one.answer

@@ -9,7 +9,8 @@ import time
 import urllib.parse
 
 from gitaly import OK, Answer, call, message
-from processes import eventually, expect, output_of, run
+from launcher import need
+from processes import eventually, output_of, run
 
 NAME = "gitlab/default/project"
 REPOSITORY = message({2: "default", 3: "project.git", 6: "project-1"})
@@ -116,7 +117,7 @@ class GitLabWriter:
         for write in self.writes:
             exists = write.name in branches
             landed = {"branch": exists or write.name in deleted, "deletion": not exists}.get(write.kind, subjects[write.name])
-            expect(landed in write.may_have_landed(), f"{write} has landed {landed:d} times")
+            need(landed in write.may_have_landed(), f"{write} has landed {landed:d} times")
             if write.kind in ("commit", "merge") and (commit := write.commit()):
-                expect((write.name, commit) in commits, f"{write} has landed as another commit")
-        expect(sum(write.answer.status == OK for write in self.writes) > 1, "GitLab could never write")
+                need((write.name, commit) in commits, f"{write} has landed as another commit")
+        need(sum(write.answer.status == OK for write in self.writes) > 1, "GitLab could never write")

@@ -5,21 +5,18 @@ import json
 import threading
 from typing import Any
 
-from processes import PATIENCE, Node, eventually, expect
+from launcher import need, request
+from processes import PATIENCE, Node, eventually
 
 
 def ask(node: Node, name: str, token: str, resource: str, body: dict[str, str]) -> tuple[int, dict[str, Any]]:
     """The status is 0 if there is no answer."""
-    connection = http.client.HTTPConnection(node.http, timeout=PATIENCE)
     headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/vnd.git-lfs+json"}
+    answer = request(node.http, "POST", f"/{name}.git/info/lfs/{resource}", json.dumps(body).encode(), headers, seconds=PATIENCE)
     try:
-        connection.request("POST", f"/{name}.git/info/lfs/{resource}", json.dumps(body), headers)
-        answer = connection.getresponse()
-        return answer.status, json.load(answer)
-    except (OSError, ValueError, http.client.HTTPException):
+        return answer.status, json.loads(answer.body)
+    except ValueError:
         return 0, {}
-    finally:
-        connection.close()
 
 
 class PathLock:
@@ -32,7 +29,7 @@ class PathLock:
         status, answer = ask(node, name, token, "locks", {"path": "large"})
         if status == http.HTTPStatus.CREATED:
             with self.mutex:
-                expect(self.held is None, f"a path of {name} has two owners: {self.held} and {answer}")
+                need(self.held is None, f"a path of {name} has two owners: {self.held} and {answer}")
                 self.held = answer["lock"]
         elif status == http.HTTPStatus.CONFLICT and answer.get("lock", {}).get("owner") == {"name": user}:
             with self.mutex:
@@ -46,7 +43,7 @@ class PathLock:
             status, answer = ask(node, name, token, "locks/verify", {})
             if status != http.HTTPStatus.OK:
                 return f"{node.name} does not list the locks of {name}: {status} {answer}"
-            expect(self.held is None or [self.held] == answer["ours"] + answer["theirs"], f"{name} has lost {self.held}")
+            need(self.held is None or [self.held] == answer["ours"] + answer["theirs"], f"{name} has lost {self.held}")
             return ""
 
         eventually(find_trouble)

@@ -5,8 +5,9 @@ import pathlib
 import random
 import time
 
+from launcher import need
 from model import Model
-from processes import Node, eventually, expect, output_of, token_in
+from processes import Node, eventually, output_of, token_in
 from writer import Writer
 
 NAME = "team/mirrored"
@@ -39,7 +40,7 @@ class Mirrors:
 
     def read_target(self) -> None:
         commit = (self.other.read("target", self.token) or {}).get("main")
-        expect(commit in self.commits[self.arrived :], f"a mirror has turned its target back to {commit}")
+        need(commit in self.commits[self.arrived :], f"a mirror has turned its target back to {commit}")
         self.arrived = self.commits.index(commit)
 
     def check(self, node: Node) -> None:

@@ -6,8 +6,8 @@ import random
 import threading
 import time
 
+from launcher import need
 from locks import PathLock
-from processes import expect
 
 BRANCHES = ("main", "topic")
 
@@ -37,7 +37,7 @@ class Branch:
     def check(self, commit: str | None, begin: float, end: float = math.inf) -> Push:
         possible = self.possible(begin, end)
         found = [push for push in possible if push.commit == commit]
-        expect(found, f"{self.name} is at {commit}, and not at one of {[push.commit for push in possible]}")
+        need(found, f"{self.name} is at {commit}, and not at one of {[push.commit for push in possible]}")
         return found[0]
 
     def note_read(self, commit: str | None, begin: float) -> None:

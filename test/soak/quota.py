@@ -3,8 +3,9 @@
 import pathlib
 import time
 
+from launcher import need
 from model import Model
-from processes import Node, eventually, expect, output_of
+from processes import Node, eventually, output_of
 from writer import Writer
 
 NAME = "team/limited"
@@ -40,4 +41,4 @@ class QuotaFiller:
             return "" if branches else f"{NAME} has taken no push"
 
         eventually(read)
-        expect(len(branches) <= FILES_MAX, f"{NAME} has {len(branches)} files, which exceeds its quota")
+        need(len(branches) <= FILES_MAX, f"{NAME} has {len(branches)} files, which exceeds its quota")

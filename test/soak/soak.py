@@ -11,13 +11,16 @@ import tempfile
 import time
 from collections.abc import Callable
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+
 import checks
 from administrator import REPOSITORIES_MIN, Administrator
 from gitaly import TOKEN
 from gitlab_writer import GitLabWriter
+from launcher import Failure, Port, need
 from mirrors import Mirrors
 from model import Model
-from processes import BrokenPromiseError, Node, eventually, expect, free_address, output_of, run, token_in
+from processes import Node, eventually, output_of, run, token_in
 from quota import QuotaFiller
 from rails import Rails
 from receiver import Receiver
@@ -36,29 +39,29 @@ class Soak:
         self.administrator = Administrator(self.nodes, self.model, seed + 1)
         self.writers = [Writer("ann", "main", folder / "ann", self.model, seed + 2), Writer("bob", "topic", folder / "bob", self.model, seed + 3)]
         self.rails = Rails()
-        self.gitlab = GitLabWriter([free_address() for _ in range(NODES)], folder / "gitlab", seed + 4)
+        self.gitlab_ports = [Port() for _ in range(NODES)]
+        self.gitlab = GitLabWriter([port.address for port in self.gitlab_ports], folder / "gitlab", seed + 4)
         self.quota = QuotaFiller(folder / "quota", self.model, seed + 5)
         self.mirrors = Mirrors(Node(binary, folder / "other-server"), folder / "cay", seed + 6)
         self.faults = 0
         self.end = 0.0
 
-    def configure(self, number: int) -> pathlib.Path:
-        config, secret = self.folder / f"node-{number}.toml", self.folder / "secret"
+    def configure(self, number: int) -> str:
+        secret = self.folder / "secret"
         secret.touch(0o600)
         secret.write_text(TOKEN)
-        config.write_text(
+        return (
             f'[backup]\ntarget = "{self.archive}"\nkeep = "{KEEP_SECONDS}s"\n[webhooks]\nallow = "127.0.0.1"\n'
             f'[gitlab]\nlisten = "{self.gitlab.addresses[number - 1]}"\nurl = "{self.rails.url}"\n'
             f'token_file = "{secret}"\nsecret_file = "{secret}"\n'
         )
-        return config
 
     def set_up(self) -> None:
         self.archive.mkdir()
         for number in range(1, NODES + 1):
             join = ["--join", self.nodes[0].peer] if self.nodes else []
             join += ["--read-replica"] if number == NODES else []
-            self.nodes.append(Node(self.binary, self.folder / f"node-{number}", "--config", self.configure(number), *join))
+            self.nodes.append(Node(self.binary, self.folder / f"node-{number}", *join, config=self.configure(number)))
             self.nodes[-1].await_ready()
         command = self.nodes[0].command
         output_of(command("user", "create", "root", "--admin"))
@@ -80,19 +83,21 @@ class Soak:
     def strike(self) -> None:
         time.sleep(2 + self.chance.random() * 8)
         for node in self.nodes:
-            node.expect_running()
+            node.check_running()
         self.faults += 1
         kind = self.chance.choice(["kill", "kill", "kill", "stop", "pause"])
         struck = self.chance.sample(self.nodes, self.chance.choice([1, 1, 1, 2, NODES]) if kind == "kill" else 1)
         tell(f"{kind} {', '.join(node.name for node in struck)}")
         if kind == "pause":
-            struck[0].pause(self.chance.random() * 5)
+            struck[0].pause()
+            time.sleep(self.chance.random() * 5)
+            struck[0].resume()
             return
         for node in struck:
             node.kill() if kind == "kill" else node.stop()
         time.sleep(self.chance.random() * 3)
         for node in struck:
-            node.start()
+            node.launch()
         for node in struck:
             node.await_ready()
 
@@ -120,9 +125,9 @@ class Soak:
             finally:
                 self.end = 0
         tell(f"{sum(writer.acknowledged for writer in self.writers)} pushes, {self.faults} faults, {dict(self.administrator.succeeded)}")
-        expect(all(writer.acknowledged for writer in self.writers), "a user could never push")
+        need(all(writer.acknowledged for writer in self.writers), "a user could never push")
         tell(f"LFS: {sum(writer.files for writer in self.writers)} files, {sum(writer.locks for writer in self.writers)} locks")
-        expect(any(writer.files for writer in self.writers), "no LFS file could be uploaded")
+        need(any(writer.files for writer in self.writers), "no LFS file could be uploaded")
         tell(f"GitLab: {self.gitlab.summary()}")
         tell(f"mirrors: the target has commit {self.mirrors.arrived} of {len(self.mirrors.commits) - 1}")
 
@@ -145,15 +150,15 @@ class Soak:
         eventually(lambda: checks.find_lag(self.chance.choice(self.nodes)))
         tell("all nodes are lost")
         for node in self.nodes:
-            node.expect_running()
+            node.check_running()
             node.kill()
         lost = time.time()
         output_of(run(self.binary, "backup", "verify", self.archive, "--scratch", self.folder))
         restored = self.restore("end")
-        expect(self.mirrors.states(restored) == ["paused", "paused"], "the restored mirrors are not paused")
+        need(self.mirrors.states(restored) == ["paused", "paused"], "the restored mirrors are not paused")
         self.quota.check(restored)
         checks.check_end(restored, self.model, tips, self.writers[1], self.folder)
-        expect(
+        need(
             checks.check_gitlab([restored], self.model, self.gitlab, self.rails, self.folder) == gitlab_refs,
             "GitLab's branches are restored otherwise",
         )
@@ -181,7 +186,7 @@ def main() -> None:
     soak = Soak(arguments.binary.resolve(), folder, arguments.seed)
     try:
         soak.play(arguments.minutes * 60)
-    except BrokenPromiseError as broken:
+    except Failure as broken:
         sys.exit(f"seed {arguments.seed} FAILED: {broken}\nThe data and logs are in {folder}.")
     finally:
         for node in [*soak.nodes, soak.mirrors.other]:

@@ -6,8 +6,9 @@ import pathlib
 import random
 import time
 
+from launcher import need
 from model import Model, Push, Repository
-from processes import Done, Node, expect, output_of, run
+from processes import Done, Node, output_of, run
 
 
 class Writer:
@@ -65,7 +66,7 @@ class Writer:
         commit = self.make_commit(None if forces else before, pointer)
         if forces and self.chance.randrange(4) == 0:
             refused = self.send(self.chance.choice(nodes), repository.name, "main", tips.get("main"), commit).returncode
-            expect(refused, f"{self.user} has pushed to main of {repository.name}, against its rule")
+            need(refused, f"{self.user} has pushed to main of {repository.name}, against its rule")
         push = Push(commit, sent=time.time())
         branch.pushes.append(push)
         if self.send(self.chance.choice(nodes), self.chance.choice(repository.names), self.branch, before, commit).returncode == 0:

@@ -49,7 +49,7 @@ class Case:
         self.has_repository = not self.writes or self.sample.has_repository
         self.values = content.values() | name_values(self.id, self.sample)
         self.values |= {"neighbours": cluster.neighbours.url, "walker": cluster.token}
-        self.values["remote_url"] = f"http://127.0.0.1:{cluster.nodes[LEADER].http}/remote/{self.id}.git"
+        self.values["remote_url"] = f"http://{cluster.nodes[LEADER].http}/remote/{self.id}.git"
         self.before = self.audited_before = None
         self.expected = sorted(self.sample.changes) if self.writes else []
 

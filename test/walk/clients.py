@@ -1,34 +1,27 @@
 """Sends one request over HTTP or gRPC, and classifies its answer by what the manual promises for it."""
 
-import contextlib
 import dataclasses
 import enum
 import functools
 import json
 import os
 import re
-import socket
 import subprocess
 import sys
-import time
 import urllib.parse
-from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 
+import launcher
 from google.protobuf import descriptor_pb2, message_factory, text_format
+from launcher import PATIENCE, Failure
 
 ROOT = Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "test/e2e/gitlab"))
 import front  # noqa: E402
 
-PATIENCE = 120  # Seconds. Only a fault waits so long.
 GITALY_TOKEN = os.environ["GITALY_TOKEN"] = "the-token-of-the-walk"
 # The members in which an RPC with the status OK reports a refusal.
 REFUSING_FIELDS = {"pre_receive_error", "commit_error", "create_tree_error", "index_error", "git_error", "resolution_error"}
-
-
-class WalkError(Exception):
-    """The walk could not prepare, disturb or observe a request."""
 
 
 class Verdict(enum.Enum):
@@ -64,7 +57,7 @@ class Answer:
 
     def require(self):
         if not self.is_done:
-            raise WalkError(f"a request of the walk itself has failed: {self}")
+            raise Failure(f"a request of the walk itself has failed: {self}")
         return self
 
     def json(self):
@@ -100,34 +93,17 @@ def judge_http(status, kind, body):
     return Verdict.DONE
 
 
-def read_body(response):
-    """A job that waits sends progress, so the socket's timeout would never end it."""
-    end, body = time.monotonic() + PATIENCE, b""
-    while piece := response.read1():
-        body += piece
-        if time.monotonic() > end:
-            raise TimeoutError(piece)
-    return body + response.read()  # Fails if the body was cut off.
-
-
 def http(node, method, target, body=None, headers=None, over_socket=False):
     sent = {"Authorization": f"Bearer {node.cluster.token}"} if node.cluster.token and not over_socket else {}
     if isinstance(body, dict):
         body, sent["Content-Type"] = json.dumps(body).encode(), "application/vnd.git-lfs+json" if "/info/lfs/" in target else "application/json"
     elif service := re.search(r"/(git-[a-z-]+)$", target):
         sent["Content-Type"] = f"application/x-{service[1]}-request"
-    with contextlib.closing(HTTPConnection("127.0.0.1", node.http, timeout=PATIENCE)) as connection:
-        try:
-            if over_socket:
-                connection.sock = socket.socket(socket.AF_UNIX)
-                connection.sock.settimeout(PATIENCE)
-                connection.sock.connect(str(node.socket))
-            connection.request(method, target, body, {name: value for name, value in (sent | (headers or {})).items() if value})
-            response = connection.getresponse()
-            content = read_body(response)
-        except (OSError, HTTPException) as error:
-            return Answer(Verdict.BROKEN, "no answer", repr(error).encode())
-    return Answer(judge_http(response.status, response.headers.get_content_type(), content), response.status, content, response.headers)
+    sent = {name: value for name, value in (sent | (headers or {})).items() if value}
+    response = launcher.request(node.http, method, target, body, sent, body_seconds=PATIENCE, unix_socket=node.socket if over_socket else None)
+    if not response.status:
+        return Answer(Verdict.BROKEN, "no answer", response.body)
+    return Answer(judge_http(response.status, response.headers.get_content_type(), response.body), response.status, response.body, response.headers)
 
 
 @functools.cache
@@ -182,7 +158,7 @@ def grpc(node, rpc, requests, confirmation="", side_input=b""):
     request_class, response_class = message_classes()[rpc]
     *encoded, last = (one if callable(one) else text_format.Parse(one, request_class()).SerializeToString() for one in [*requests, confirmation])
     try:
-        call = WholeCall(node.grpc, rpc)
+        call = WholeCall(node.grpc.number, rpc)
         output = call.run(encoded, last, side_input)
     except OSError as error:
         return Answer(Verdict.BROKEN, "no answer", repr(error).encode())

@@ -1,4 +1,4 @@
-"""The conditions that each request meets. Each raises WalkError unless it has seen that it occurred."""
+"""The conditions that each request meets. Each raises Failure unless it has seen that it occurred."""
 
 import contextlib
 import functools
@@ -8,8 +8,9 @@ from concurrent import futures
 import clients
 import facts
 from case import in_background
-from clients import Verdict, WalkError
-from nodes import ENTRY, LEADER, META, OTHER, OUTSIDER, Fault, wait_for
+from clients import Verdict
+from launcher import Failure, wait_for
+from nodes import ENTRY, LEADER, META, OTHER, OUTSIDER, Fault
 from samples import At, Loser
 
 APPEND, SNAPSHOT, HEARTBEAT, READ_INDEX = 3, 7, 8, 15  # consensus::MessageType
@@ -23,7 +24,7 @@ TRUTHFUL = {Verdict.DONE, Verdict.TRY_AGAIN, Verdict.UNKNOWN}
 def await_commit(request, gate):
     wait_for("the commit", lambda: gate.passages() or request.done())
     if not gate.passages():
-        raise WalkError(f"it has ended without a commit: {request.result()}")
+        raise Failure(f"it has ended without a commit: {request.result()}")
 
 
 class Condition:
@@ -176,7 +177,7 @@ class LostRace(Condition):
         with self.staged(case) as (request, _):
             (case.sample.rival or case.sample.send)(case, self.cluster.nodes[OTHER]).require()
             if not case.changes():
-                raise WalkError("its rival has changed nothing")
+                raise Failure("its rival has changed nothing")
             case.note_state()
             if case.sample.loser != Loser.REPEATS:
                 case.expected = []
@@ -265,7 +266,7 @@ class LeavingReplica(Condition):
             notice.await_passage()
         time.sleep(PAUSE_LASTS)
         if self.has_left(case):
-            raise WalkError("its replica has left during the pause")
+            raise Failure("its replica has left during the pause")
 
     def write(self, case):
         if not case.sample.is_slow:
@@ -321,7 +322,7 @@ class NoReplica(Condition):
         if case.has_repository:
             opened = {number for number, _ in self.cluster.events("partition recovered", partition=case.values["partition"])}
             if LEADER not in opened or OUTSIDER in opened:
-                raise WalkError(f"the nodes {opened} have a replica")
+                raise Failure(f"the nodes {opened} have a replica")
 
 
 CONDITIONS = {

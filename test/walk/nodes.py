@@ -2,16 +2,11 @@
 
 import fcntl
 import json
-import os
-import shutil
-import socket
-import subprocess
-import tempfile
 import threading
-import time
-from pathlib import Path
 
 import clients
+import launcher
+from launcher import Port, wait_for
 
 META = 1
 LEADER, ENTRY, OTHER, OUTSIDER, SPARE = 1, 2, 3, 4, 5
@@ -21,7 +16,7 @@ POINTS = [
 ]
 CONFIG = """
 [server]
-url = "http://127.0.0.1:{http}"
+url = "http://{http}"
 threads = 8
 [cluster]
 election_timeout_ms = 10000
@@ -39,7 +34,7 @@ issuer = "{neighbours}"
 client_id = "quorate"
 allow_everyone = true
 [gitlab]
-listen = "127.0.0.1:{grpc}"
+listen = "{grpc}"
 token_file = "{folder}/secret"
 secret_file = "{folder}/secret"
 url = "{neighbours}"
@@ -50,31 +45,6 @@ custom_hooks = true
 fault_points = "cluster.hand_over=fail,{points}"
 paused_tasks = ["balance", "choose_repack", "find_prunable", "scrub"]
 """
-
-
-def wait_for(what, condition):
-    end, pause = time.monotonic() + clients.PATIENCE, 0.002
-    while not (found := condition()):
-        if time.monotonic() > end:
-            raise clients.WalkError(f"waited in vain for {what}")
-        time.sleep(pause)
-        pause = min(1.3 * pause, 0.2)
-    return found
-
-
-def make_folder(test):
-    """In memory if it fits, because nodes move their leaderships away from a busy disk."""
-    memory = "/dev/shm"
-    fits = "TMPDIR" not in os.environ and os.access(memory, os.W_OK) and shutil.disk_usage(memory).free > 4 << 30
-    return Path(tempfile.mkdtemp(prefix=f"quorate-{test}.", dir=memory if fits else None))
-
-
-def reserve_port():
-    """A node can listen beside this socket, but the kernel gives the port to no other program while it is open."""
-    reservation = socket.socket()
-    reservation.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-    reservation.bind(("127.0.0.1", 0))
-    return reservation
 
 
 class Fault:
@@ -111,46 +81,38 @@ class Fault:
         self.end()
 
 
-class Node:
+class Node(launcher.Node):
     def __init__(self, cluster, number):
-        self.cluster, self.number = cluster, number
         folder = cluster.folder / str(number)
-        self.faults, self.socket = folder / "faults", folder / "data/admin.sock"
+        super().__init__(cluster.binary, f"node {number}", folder / "data", folder / "node.log")
+        self.cluster, self.number, self.faults, self.grpc = cluster, number, folder / "faults", Port()
         self.faults.mkdir(parents=True)
-        self.reservations = [reserve_port() for _ in range(3)]
-        self.http, self.peer, self.grpc = (one.getsockname()[1] for one in self.reservations)
         points = ",".join(f"{point}=files:{self.faults}" for point in POINTS)
-        config = CONFIG.format(folder=cluster.folder, neighbours=cluster.neighbours.url, http=self.http, grpc=self.grpc, points=points)
-        (folder / "config").write_text(config)
-        command = [cluster.binary, "serve", "--data", folder / "data", "--config", folder / "config"]
-        command += ["--http", f"127.0.0.1:{self.http}", "--peer", f"127.0.0.1:{self.peer}"]
-        command += ["--join", f"127.0.0.1:{cluster.nodes[LEADER].peer}"] if cluster.nodes else []
-        with (folder / "log").open("w") as log:
-            self.process = subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=log)
-        self.log, self.unread, self.logged, self.reading = (folder / "log").open("rb"), b"", {}, threading.Lock()
-        self.was_killed = False
+        self.config = CONFIG.format(folder=cluster.folder, neighbours=cluster.neighbours.url, http=self.http, grpc=self.grpc.address, points=points)
+        self.options = ["--join", cluster.nodes[LEADER].peer] if cluster.nodes else []
+        self.logged, self.reading, self.was_killed = {}, threading.Lock(), False
+        self.launch()
 
     def events(self, name):
         with self.reading:
-            *lines, self.unread = (self.unread + self.log.read()).split(b"\n")
-            for line in lines:
-                event = json.loads(line) if line.startswith(b"{") else {"event": "text", "text": line.decode(errors="replace")}
+            for line in self.new_log().split("\n")[:-1]:
+                event = json.loads(line) if line.startswith("{") else {"event": "text", "text": line}
                 self.logged.setdefault(event["event"], []).append(event)
             return list(self.logged.get(name, []))
 
+    def last_words(self):
+        return "\n".join(event["text"] for event in self.events("text"))
+
     def check_running(self):
-        if self.process.poll() is not None and not self.was_killed:
-            last_words = "\n".join(event["text"] for event in self.events("text"))
-            raise clients.WalkError(f"node {self.number} has ended with status {self.process.returncode}: {last_words}")
+        if not self.was_killed:
+            super().check_running()
 
     def is_ready(self):
-        self.check_running()
-        return self.events("serving GitLab") and clients.http(self, "GET", "/readyz").is_done
+        return super().is_ready() and self.events("serving GitLab")
 
     def kill(self):
         self.was_killed = True
-        self.process.kill()
-        self.process.wait()
+        super().kill()
 
 
 class Cluster:
@@ -175,7 +137,7 @@ class Cluster:
 
     def add(self, number):
         self.nodes[number] = Node(self, number)
-        wait_for(f"node {number}", self.nodes[number].is_ready)
+        self.nodes[number].await_ready()
 
     def add_spare(self):
         """Its removal never ends, because it has a replica that cannot leave."""

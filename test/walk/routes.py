@@ -8,7 +8,8 @@ import urllib.parse
 
 import content
 import facts
-from nodes import OTHER, SPARE, wait_for
+from launcher import wait_for
+from nodes import OTHER, SPARE
 from samples import At, Loser, Read, Write, route
 
 REASONS = {

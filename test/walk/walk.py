@@ -10,13 +10,15 @@ import time
 from multiprocessing.pool import ThreadPool
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1]))
+
 from case import Case
 from checks import REFUSALS, check_read, check_write
-from clients import WalkError
 from conditions import CONDITIONS
 from known_limits import LIMITS
+from launcher import Failure, make_folder
 from neighbours import Neighbours
-from nodes import LEADER, META, Cluster, make_folder
+from nodes import LEADER, META, Cluster
 from samples import At, Read
 from tables import SAMPLES, check_tables
 
@@ -60,7 +62,7 @@ class Walk:
         try:
             self.cluster.lead(case.partition or META, LEADER)
             summary = self.try_write(case) if case.writes else self.try_reads(case)
-        except WalkError as error:
+        except Failure as error:
             summary = error
             self.report(case.sample, [f"not tested: {error}"])
         if self.options.verbose:
@@ -97,8 +99,8 @@ def walk(options, share):
         cluster.kill()
         if options.logs:
             options.logs.mkdir(parents=True, exist_ok=True)
-            for number in cluster.nodes:
-                shutil.copy(folder / str(number) / "log", options.logs / f"{number}.log")
+            for number, node in cluster.nodes.items():
+                shutil.copy(node.log, options.logs / f"{number}.log")
         shutil.rmtree(folder, ignore_errors=True)
 
 

@@ -23,10 +23,10 @@ namespace {
 // What an Archiver and a RestoreTester keep of the meta partition.
 struct KeyFollowers {
   KeyFollowers(cluster::World& world, ArchiveFiles& files)
-      : identity({files, *world.node, world.random, world.logger, {}}),
-        writer_epoch({files, identity, *world.node, world.clock, world.logger, {}}),
-        writer({writer_epoch, *world.node, world.clock, {}}),
-        restore_tests(*world.node) {}
+      : identity({files, world.node->metadata(), world.random, world.logger, {}}),
+        writer_epoch({files, identity, world.node->metadata(), world.clock, world.logger, {}}),
+        writer({writer_epoch, world.node->metadata(), world.node->repositories(), world.clock, {}}),
+        restore_tests(world.node->metadata()) {}
 
   ArchiveIdentity identity;
   WriterEpoch writer_epoch;

@@ -109,7 +109,12 @@ class Found {
     last.advice.push_back(fmt::format(format, std::forward<Arguments>(arguments)...));
     last.remedy = fmt::format("{}", fmt::join(last.advice, " "));
   }
-  Conditions Take() { return std::move(conditions_); }
+  // Returns the errors before the warnings.
+  Conditions Take() {
+    std::stable_partition(conditions_.begin(), conditions_.end(),
+                          [](const Condition& one) { return one.severity == kError; });
+    return std::move(conditions_);
+  }
 
  private:
   Conditions conditions_;

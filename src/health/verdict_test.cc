@@ -186,8 +186,8 @@ TEST_F(VerdictTest, FaultsOfTheArchiveAreErrorsButKeepNoNodeFromStopping) {
   report(1).archive.emplace().failing = {{"tool", "no space"}};
   restore_tests_.failing = {{"art", "a pack is missing"}, {"tool", "the same"}};
   restore_tests_.not_expired = "no proof";
-  EXPECT_THAT(Codes(), ElementsAre("archive_failing", "archive_missing", "rehearsal_failed",
-                                   "expiry_refused"));
+  EXPECT_THAT(Codes(), ElementsAre("archive_failing", "rehearsal_failed", "expiry_refused",
+                                   "archive_missing"));
   EXPECT_THAT(Errors(),
               ElementsAre("not archived: tool (no space; on node 1)",
                           "art and 1 more cannot be restored from the archive (a pack is missing)",
@@ -362,9 +362,9 @@ TEST_F(VerdictTest, NodesWithConditionsOfTheirOwnAreNamed) {
   reports_[NodeId{2}].spare_bytes = 300 << 20;
   reports_[NodeId{3}].fenced = {PartitionId{7}, PartitionId{9}};
   EXPECT_THAT(Advice(),
-              ElementsAre(HasSubstr("Node 1 runs without --join"),
-                          HasSubstr("Node 2 will refuse pushes after another 300 MiB"),
-                          HasSubstr("Node 3 does not serve its data of partitions 7 and 9")));
+              ElementsAre(HasSubstr("Node 3 does not serve its data of partitions 7 and 9"),
+                          HasSubstr("Node 1 runs without --join"),
+                          HasSubstr("Node 2 will refuse pushes after another 300 MiB")));
 }
 
 TEST_F(VerdictTest, AFencedDirectoryNeedsAPerson) {

@@ -1,6 +1,6 @@
-// GitStep: a git process that gets all its input, gives all its output, and must succeed.
+// GitStep runs one `git` process: it writes all the input, reads all the output, and fails unless the process succeeds.
 //
-// One thread at a time. Destroying it kills the process.
+// One thread at a time may use a GitStep. Destroying it kills the process.
 #pragma once
 
 #include <functional>
@@ -20,17 +20,17 @@ class GitStep {
  public:
   using Sink = std::function<Status(std::string_view)>;
 
-  // `cancelled` kills it.
+  // Starts the process. A stop request on `cancelled` kills it.
   static Result<std::unique_ptr<GitStep>> Start(env::ChildLauncher& children, const GitPlace& place,
                                                 const std::stop_token& cancelled,
                                                 std::vector<std::string> arguments,
                                                 bool background = false);
 
   Status Write(std::string_view bytes) { return child_->Write(bytes); }
-  // Ends its input and passes its output to `sink`. An error has the first lines of what it said.
+  // Closes the input of the process, and passes its output to `sink`. An error contains the first lines of its stderr.
   Status Finish(const Sink& sink);
 
-  // Start(), Write(), Finish(): returns the output.
+  // Calls Start(), Write() and Finish(), and returns the output.
   static Result<std::string> Run(env::ChildLauncher& children, const GitPlace& place,
                                  const std::stop_token& cancelled,
                                  std::vector<std::string> arguments, std::string_view input,
@@ -49,7 +49,7 @@ class GitStep {
   const std::stop_callback<std::function<void()>> kill_;
 };
 
-// As the input of a step.
+// Returns `lines` as one text, for the input of a GitStep.
 std::string JoinLines(const std::vector<std::string>& lines);
 
 }  // namespace quorate::objects::internal

@@ -1,5 +1,5 @@
-// An LFS file in `incoming/` while its bytes arrive. One thread at a time. Destroying it removes the file, unless
-// LfsStore::Place() has moved it.
+// LfsStore::Part is an LFS file in `incoming/` while its bytes arrive. One thread at a time may use it. Destroying it
+// removes the file, unless LfsStore::Place() has moved the file.
 #pragma once
 
 #include <cstddef>
@@ -33,7 +33,8 @@ class LfsStore::Part {
   const std::string& path() const { return path_; }
   std::uint64_t size() const { return size_; }
 
-  // The disk gets the bytes in small pieces, because each sync of the log waits for those that are on their way.
+  // Appends bytes, and starts their write-back in small pieces, because each sync of the log waits for the writes that
+  // are in flight.
   Status Append(std::string_view bytes) {
     constexpr std::uint64_t kWriteEvery = 1 << 20;
     hasher_.Update(bytes);
@@ -42,7 +43,7 @@ class LfsStore::Part {
     return before / kWriteEvery == size_ / kWriteEvery ? Ok() : file_->WriteBehind();
   }
 
-  // Call it once. Returns the id of the bytes.
+  // Closes the file, and returns the SHA-256 of its bytes. Call it once.
   Result<Sha256Digest> Close() {
     QUORATE_TRY(file_->Close());
     return hasher_.Finish();

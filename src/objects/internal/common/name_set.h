@@ -1,4 +1,5 @@
-// NameSet: the names of many objects, raw and in order. 20 bytes for each, not more.
+// NameSet is a compact set of object ids ("names"), which it keeps raw, sorted and concatenated. Each id takes only its
+// raw size, which is 20 bytes for SHA-1.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +17,7 @@ class NameSet {
       : size_(git::RawSize(format)), names_(std::move(names)) {}
 
   static constexpr std::size_t kNone = ~std::size_t{0};
-  // The number of a name, from 0; kNone: it is not here.
+  // Returns the position of `name`, counted from 0, or kNone if the set lacks it.
   std::size_t Find(std::string_view name) const {
     std::size_t low = 0;
     std::size_t high = count();

@@ -1,7 +1,7 @@
-// PackAssembler: writes a pack and its index (version 2) in memory, from objects whose names and
-// compressed bytes are known. It neither compresses nor hashes an object.
+// PackAssembler writes a pack and its index (version 2) in memory, from objects whose ids and compressed bytes are
+// known. It neither compresses nor hashes an object.
 //
-// One thread at a time. docs/formats/objects.md.
+// One thread at a time may use it. See docs/formats/objects.md.
 #pragma once
 
 #include <cstdint>
@@ -18,8 +18,8 @@ class PackAssembler {
  public:
   explicit PackAssembler(git::ObjectFormat format);
 
-  // Each object once. `stream` is a zlib stream that inflates to `size` bytes: the content of the
-  // object, or a delta upon `base`, which must have been added before.
+  // These functions add an object, and each object may be added only once. `stream` is a zlib stream that inflates to
+  // `size` bytes. It holds the content of the object, or a delta on `base`, which must have been added before.
   void AddWhole(const git::ObjectId& id, git::ObjectType type, std::uint64_t size,
                 std::string_view stream);
   void AddDelta(const git::ObjectId& id, const git::ObjectId& base, std::uint64_t size,
@@ -32,9 +32,9 @@ class PackAssembler {
   struct Files {
     std::string pack;
     std::string index;
-    std::string checksum;  // Of the pack, raw.
+    std::string checksum;  // The raw checksum of the pack.
   };
-  // Once.
+  // Returns the finished files. Call it once.
   Files Finish();
 
  private:

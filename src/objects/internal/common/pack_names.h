@@ -1,11 +1,11 @@
-// The files of installed packs, objects/pack/*.
+// The installed packs in objects/pack have three kinds of names:
 //
 //   pack-<digest>            came as a pack; <digest> is the one by which the log names it
 //   pack-<lsn>-<checksum>    written by this node from small packs; <lsn> is the newest entry in it
 //   pack-<checksum>          written by `git pack-objects`, or stored before packs had these names
 //
-// Git does not mind how a pack is named. The second kind is not synced when it is written. At the
-// next start the log has every entry whose objects may be torn, and <lsn> says which packs to drop.
+// Git does not mind how a pack is named. The second kind is not synced when it is written. At the next start the log
+// has every entry whose objects may be torn, and <lsn> shows which packs to drop.
 #pragma once
 
 #include <optional>
@@ -17,16 +17,18 @@
 
 namespace quorate::objects::internal {
 
-// Instead of ".pack": the pack is being removed.
+// This suffix replaces ".pack" while the pack is being removed.
 inline constexpr std::string_view kReplaced = ".replaced";
-// Beside a joint pack until its index is there. If the process ends before, the next run removes the pack.
+// A marker file with this suffix lies beside a repacked pack until its index is in place. If the process ends before
+// that, the next run removes the pack.
 inline constexpr std::string_view kArriving = ".arriving";
 
-// "pack-<digest in hex>".
+// Returns "pack-<digest in hex>".
 std::string InstalledName(const Sha256Digest& digest);
-// "pack-00000000000004d2-<checksum in hex>".
+// Returns a name such as "pack-00000000000004d2-<checksum in hex>".
 std::string UnsyncedPackName(Lsn newest, std::string_view checksum);
-// The newest entry of a pack of the second kind, from the name of any of its files.
+// Returns the newest log entry of a pack of the second kind, from the name of any of its files. Returns nullopt for
+// other names.
 std::optional<Lsn> NewestEntryOf(std::string_view file_name);
 
 }  // namespace quorate::objects::internal

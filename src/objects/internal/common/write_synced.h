@@ -1,4 +1,5 @@
-// A small file that must never be found half written after a power cut: a store does not open without it.
+// WriteSynced() writes a small file that must never be found half written after a power cut, because a store does not
+// open with such a file.
 #pragma once
 
 #include <string>
@@ -9,7 +10,8 @@
 
 namespace quorate::objects::internal {
 
-// After a crash there is the old file or the new one. One thread at a time for each path.
+// Replaces the file atomically: after a crash `path` has the old content or the new one. Only one thread at a time may
+// write each path.
 inline Status WriteSynced(env::FileSystem& files, const std::string& path,
                           std::string_view content) {
   const std::string unfinished = path + ".tmp-new";

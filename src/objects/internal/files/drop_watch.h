@@ -1,7 +1,7 @@
-// DropWatch: whether the packs that are installed while a DropPlan exists need one of its objects.
+// DropWatch detects whether a pack that is installed while a DropPlan exists needs an object of that plan.
 //
-// Small packs are looked at as they come. Larger ones are only noted, because that would delay their push. Safe from
-// any thread.
+// It examines small packs as they are installed. It only notes the names of larger packs, because examining them would
+// delay their push. Safe from any thread.
 #pragma once
 
 #include <atomic>
@@ -23,12 +23,12 @@ class DropWatch {
   void Begin(Names names);
   void End() { Begin(nullptr); }
 
-  // These are installed.
+  // Examines the objects of a small pack that is being installed.
   void OnObjects(git::ObjectFormat format, const std::vector<git::UnpackedObject>& objects);
-  // The pack with this name in objects/pack.
+  // Notes that a pack with this name was installed in objects/pack.
   void OnPack(const std::string& name);
 
-  // Those noted since the last call.
+  // Returns the packs that OnPack() has noted since the last call.
   std::vector<std::string> TakePacks() {
     const MutexLock lock(mutex_);
     return std::exchange(packs_, {});

@@ -1,8 +1,8 @@
-// DroppedObjects: objects that an entry of the log has removed, although their bytes are still in some pack.
+// DroppedObjects lists the objects that a log entry has removed, although their bytes are still in some pack.
 //
-// Readers do not find them. So every replica refuses what builds on them, however far its housekeeping is. One that is
-// pushed again is an object like any other. The file is as old as the newest flush; a start redoes what came later
-// from the log, as with packs. docs/formats/objects.md.
+// Readers do not find these objects. So every replica refuses a push that builds on them, whether or not its
+// housekeeping has erased them. An object that is pushed again leaves the list. The file reflects the newest flush, and
+// a start redoes later changes from the log, as it does for packs. See docs/formats/objects.md.
 //
 // Safe from any thread.
 #pragma once
@@ -26,7 +26,7 @@ namespace quorate::objects::internal {
 
 class DroppedObjects {
  public:
-  // `path` is that of the file, whose directory exists when Save() is called.
+  // `path` names the file of the list. Its directory must exist when Save() is called.
   DroppedObjects(std::string path, git::ObjectFormat format, env::FileSystem& files,
                  InventoryKeeper& inventory)
       : path_(std::move(path)),
@@ -35,24 +35,25 @@ class DroppedObjects {
         inventory_(inventory),
         names_(format) {}
 
-  // kCorruption: the file cannot be read.
+  // Reads the file, if there is one. Fails with kCorruption if it is malformed.
   Status Load();
 
   bool any() const { return any_; }
   bool Contains(const git::ObjectId& id) const;
-  // Raw, in order.
+  // Returns the raw ids of the dropped objects, sorted and concatenated.
   std::string Names() const;
-  // The newest entry that has removed any.
+  // Returns the newest log entry that has removed objects.
   Lsn newest() const;
 
-  // The entry `lsn` removes these: raw names, in order.
+  // Adds the objects that the log entry `lsn` removes. `names` has their raw ids, sorted and concatenated.
   void Add(Lsn lsn, std::string_view names);
-  // A pack has brought it again.
+  // Takes an object off the list, because a pack has brought it again.
   void Return(const git::ObjectId& id);
-  // No file has any of those that entries up to `newest` have removed.
+  // Empties the list, unless an entry after `newest` has removed objects. Call it when no file has any object that the
+  // entries up to `newest` have removed.
   void Forget(Lsn newest);
 
-  // Writes what has changed, durably.
+  // Writes the list durably, if it has changed.
   Status Save();
 
  private:
@@ -61,11 +62,12 @@ class DroppedObjects {
   env::FileSystem& files_;
   InventoryKeeper& inventory_;
 
-  Mutex saving_;  // Held while the file is written, so that the newest state is the last one.
+  // This mutex is held while the file is written, so that the newest state is written last.
+  Mutex saving_;
   std::atomic<bool> any_{false};
   mutable std::shared_mutex mutex_;  // Guards what follows.
   NameSet names_;
-  std::set<std::string, std::less<>> returned_;  // Of names_.
+  std::set<std::string, std::less<>> returned_;  // The ids in names_ that a pack has brought again.
   Lsn newest_;
   bool changed_ = false;
 };

@@ -21,12 +21,12 @@ namespace quorate::objects::internal {
 
 class InventoryKeeper {
  public:
-  // `objects` is the object directory. `files` and `owner` outlive it.
+  // `objects` is the object directory. `files` and `owner` must outlive the keeper.
   InventoryKeeper(std::string objects, env::FileSystem& files, const StoreOwner& owner);
 
-  // These change only the inventory in memory.
+  // The functions from AddPack() to SetVerified() change only the inventory in memory.
   Status AddPack(const std::string& name, Lsn entry);
-  // Takes the sizes that the files have now. A known pack keeps its entry.
+  // Records the pack with the sizes that its files have now. A pack that is already listed keeps its log entry.
   void AdoptPack(const std::string& name);
   Status AdoptInfoFiles();
   void ForgetPack(const std::string& name);
@@ -38,12 +38,13 @@ class InventoryKeeper {
   bool is_verified() const;
 
   Status Save(bool sync);
-  // Replaces one of kInfoFiles durably, or removes it if `content` is empty. Its folder exists.
+  // Replaces one of kInfoFiles durably, or removes it if `content` is empty. The file's folder must exist.
   Status WriteInfoFile(std::string_view name, std::string_view content);
 
-  // Inventory::Compare(). The owner hears of a difference.
+  // Runs Inventory::Compare(), and reports a difference to the owner as damage.
   Status Compare();
-  // The differences that a check of the packs in the folder cannot find.
+  // Lists the losses that a check of the packs in the folder cannot find: missing packs and indexes, and missing or
+  // damaged info files.
   std::vector<Damage> ListLost();
   Inventory Current() const;
 
@@ -54,7 +55,8 @@ class InventoryKeeper {
   env::FileSystem& files_;
   const StoreOwner& owner_;
 
-  // Orders the saves, and is locked first. A comparison holds it too, so that no pack is removed meanwhile.
+  // This mutex orders the saves, and is locked before mutex_. A comparison holds it too, so that no pack is removed
+  // meanwhile.
   Mutex saving_;
   mutable Mutex mutex_;
   Inventory inventory_ QUORATE_GUARDED_BY(mutex_);

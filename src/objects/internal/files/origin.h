@@ -1,7 +1,8 @@
-// Origin: with which objects of another repository a fork began.
+// Origin records the partition and the log entry with whose objects a fork began.
 //
-// A fork links the packs of its origin. These also have objects that no reference of the fork reaches: inherited objects. The
-// first entry that drops objects here drops them all. Until then nobody may fetch an object that is not a reference's.
+// A fork hard-links the packs of its origin. These packs also have objects that no reference of the fork reaches, the
+// inherited objects. The fork's first log entry that drops objects drops all of them. Until then a client may fetch
+// only the objects of references.
 //
 // Safe from any thread.
 #pragma once
@@ -20,16 +21,16 @@ namespace quorate::objects::internal {
 
 class Origin {
  public:
-  // `path` is that of the file, whose directory exists when anything is written.
+  // `path` names the file of the record. Its directory must exist when the record is written.
   Origin(std::string path, env::FileSystem& files, InventoryKeeper& inventory)
       : path_(std::move(path)), files_(files), inventory_(inventory) {}
 
-  // kCorruption: the file cannot be read.
+  // Reads the file, if there is one. Fails with kCorruption if it is malformed.
   Status Load();
 
-  // The objects are linked and durable. So is this record when it returns Ok.
+  // Records the origin durably. Call it after the objects are linked and durable.
   Status Set(PartitionId partition, Lsn lsn);
-  // Whether Set() has succeeded with these. It does not wait for the disk.
+  // Returns whether Set() has succeeded with these arguments. Does not wait for the disk.
   bool Is(PartitionId partition, Lsn lsn) const;
   PartitionId partition() const;
 
@@ -47,7 +48,7 @@ class Origin {
 
   std::atomic<bool> has_inherited_objects_{false};
   std::atomic<bool> changed_{false};
-  Mutex writing_;        // Locked before mutex_.
+  Mutex writing_;        // This mutex is locked before mutex_.
   mutable Mutex mutex_;  // Guards what follows.
   PartitionId partition_ QUORATE_GUARDED_BY(mutex_);
   Lsn lsn_ QUORATE_GUARDED_BY(mutex_);

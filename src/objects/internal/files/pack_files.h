@@ -1,4 +1,4 @@
-// The packs of a store and their indexes, as files.
+// These functions list and verify the files of a store's packs and indexes.
 #pragma once
 
 #include <cstddef>
@@ -14,38 +14,39 @@
 namespace quorate::objects::internal {
 
 struct PackFile {
-  std::string name;  // Without a suffix.
+  std::string name;  // The name has no suffix.
   std::uint64_t objects = 0;
   std::uint64_t bytes = 0;
-  bool is_shared = false;  // The file has another name, usually in a fork or its origin.
+  bool is_shared = false;  // The file has another hard link, usually in a fork or its origin.
 };
 
 std::uint64_t TotalObjects(const std::vector<PackFile>& packs);
 std::uint64_t CountBytes(const std::vector<PackFile>& packs);
 
-// The packs that git sees in `directory`, ordered by name. Leaves out those that cannot be read: one
-// damaged pack must not keep the others from being joined.
+// Returns the packs that Git sees in `directory`, ordered by name. Leaves out those that cannot be read, because one
+// damaged pack must not keep the others from being repacked.
 Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::string& directory);
 
-// Ok if each object of the `old` packs is in the pack `kept`, or among `dropped`; kCorruption otherwise. Paths of
-// indexes. `dropped` are raw names, in order. Reads them in pieces: memory does not grow with the number of objects.
+// Checks that each object of the `old` packs is in the pack `kept` or among `dropped`, and fails with kCorruption
+// otherwise. `kept` and `old` are paths of pack indexes, and `dropped` has sorted raw ids. Reads the indexes in pieces,
+// so memory does not grow with the number of objects.
 Status CheckKeepsAll(env::FileSystem& files, git::ObjectFormat format, const std::string& kept,
                      const std::vector<std::string>& old, const std::string& dropped = {});
 
-// For a file that ends with the checksum of its other bytes. kCorruption: it is damaged, or cannot be read.
-// An env::Shortage stays one.
+// Verifies a file that ends with the checksum of its other bytes. Fails with kCorruption if the file is damaged or
+// cannot be read, but passes on an env::Shortage unchanged.
 Status VerifyChecksum(env::FileSystem& files, git::ObjectFormat format, const std::string& path,
                       const std::function<bool()>& cancelled = {});
 
 // Syncs a folder of an object directory. The store may be new, so this includes the folders that lead to it.
 Status SyncStoreFolders(env::FileSystem& files, const std::string& folder);
 
-// What a multi-pack-index covers.
+// MultiPackIndex describes the packs that a multi-pack-index file covers.
 struct MultiPackIndex {
-  std::vector<std::string> packs;  // Names without a suffix.
+  std::vector<std::string> packs;  // The names of the packs, without a suffix.
   std::uint64_t objects = 0;
 };
-// Empty if there is none, or if it cannot be read.
+// Reads the multi-pack index in `directory`. The result is empty if there is none, or if it cannot be read.
 MultiPackIndex ReadMultiPackIndex(env::FileSystem& files, const std::string& directory);
 
 }  // namespace quorate::objects::internal

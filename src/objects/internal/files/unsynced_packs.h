@@ -1,8 +1,8 @@
-// UnsyncedPacks: packs that this node wrote and did not sync before it stopped.
+// UnsyncedPacks hides and then removes the packs that this node wrote and did not sync before it stopped.
 //
-// A power cut may have torn them. The log has all their objects, and a start installs these again.
-// Until this is done the files only have other names, "<name>.unsynced", which no reader looks for, so
-// that they can be rescued by hand if the log turns out to be damaged. One thread at a time.
+// A power cut may have torn these packs. The log has all their objects, and a start installs them again. Until then the
+// files are only renamed to "<name>.unsynced", which no reader looks for. So an operator can rescue them if the log
+// turns out to be damaged. One thread at a time may use the class.
 #pragma once
 
 #include <set>
@@ -16,19 +16,19 @@ namespace quorate::objects::internal {
 
 class UnsyncedPacks {
  public:
-  // `packs` is the directory of the packs. `files` outlives it.
+  // `packs` is the directory of the packs. `files` must outlive this object.
   UnsyncedPacks(std::string packs, env::FileSystem& files)
       : packs_(std::move(packs)), files_(files) {}
 
-  // Renames the packs that have objects of entries after `durable`. Nobody reads the store yet.
+  // Renames the packs that have objects of log entries after `durable`. Call it before any reader uses the store.
   Status SetAside(Lsn durable);
-  // Removes what SetAside() found: the objects are in other files, or in memory.
+  // Removes the packs that SetAside() found. Call it once their objects are in other files, or in memory.
   Status Remove();
 
  private:
   const std::string packs_;
   env::FileSystem& files_;
-  std::set<std::string> set_aside_;  // File names.
+  std::set<std::string> set_aside_;  // The names of the hidden files.
 };
 
 }  // namespace quorate::objects::internal

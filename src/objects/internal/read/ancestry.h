@@ -1,4 +1,4 @@
-// Finds out whether one commit is an ancestor of another, like `git merge-base --is-ancestor`.
+// These functions find out whether one commit is an ancestor of another, like `git merge-base --is-ancestor`.
 #pragma once
 
 #include <cstddef>
@@ -34,8 +34,8 @@ Result<bool> AskGitIsAncestor(const git::ObjectId& ancestor,
                               const std::vector<git::ObjectId>& descendants, const GitPlace& place,
                               env::ChildLauncher& children);
 
-// Follows parents from `id` through the commits that `find_new` finds, and returns the first ones
-// that it does not find. New commits are only in memory, and git can read only the others.
+// Follows parents from `id` through the commits that `find_new` finds, and returns the first commits that it does not
+// find. New commits are only in memory, so Git can continue the walk only from the returned ones.
 Result<std::vector<git::ObjectId>> LeaveNewCommits(
     const git::ObjectId& id,
     const std::function<const std::string*(const git::ObjectId&)>& find_new);

@@ -1,7 +1,8 @@
-// BitmapIndex: the objects of a multi-pack index in the order of their packs, with Git's reachability bitmaps.
+// BitmapIndex lists the objects of a multi-pack index in the order of their packs, and reads Git's reachability
+// bitmaps.
 //
-// The rank of an object is its place in that order, and its bit in a bitmap. The index keeps 29
-// bytes for each object, among them what earlier fetches have learned from its entry.
+// The rank of an object is its position in that order, and its bit in a bitmap. The index keeps 29 bytes for each
+// object, including the facts that earlier fetches have learned from its pack entry.
 //
 // It borrows the bytes of all files and never reads beyond them. Safe from any thread.
 #pragma once
@@ -24,7 +25,7 @@ namespace quorate::objects::internal {
 class BitmapIndex {
  public:
   using Rank = std::uint32_t;
-  // In place of the rank of a base.
+  // BaseOf() returns these values in place of the rank of a base.
   static constexpr Rank kWhole = 0xffffffff;
   static constexpr Rank kUnusable = 0xfffffffe;
 
@@ -32,45 +33,48 @@ class BitmapIndex {
     std::string_view index;
     std::string_view data;
   };
-  // What fetches note about an object, because finding it out follows the chain of deltas.
+  // Notes caches facts about an object for later fetches, because computing them means following its chain of deltas.
   struct Notes {
-    std::atomic<std::uint8_t> size_bits{0};  // The bit width of its size. 0: unknown.
-    std::atomic<bool> is_cheap{false};       // Unpacking it needs no memory worth a charge.
+    std::atomic<std::uint8_t> size_bits{0};  // The bit width of the object's size, or 0 if unknown.
+    // Unpacking the object needs too little memory to count against a fetch's limit.
+    std::atomic<bool> is_cheap{false};
   };
 
-  // `packs` are those of `file`. Returns null unless the index of each pack confirms what `file`
-  // records about that pack. Also if an entry has 4 GiB or more.
+  // Builds the index from the multi-pack index `file` and its `packs`. Returns null unless the index of each pack
+  // confirms what `file` records about that pack. Also returns null if an entry has 4 GiB or more.
   static std::unique_ptr<BitmapIndex> Build(git::ObjectFormat format, git::MultiPackFile file,
                                             std::string_view bitmaps,
                                             const std::vector<PackBytes>& packs);
 
   std::uint32_t count() const { return file_.names().count(); }
-  std::uint64_t memory_bytes() const { return memory_bytes_; }  // With the file of the bitmaps.
-  std::uint64_t serial() const { return serial_; }              // Unique in the process.
+  // Returns the memory of the index, including the file of the bitmaps.
+  std::uint64_t memory_bytes() const { return memory_bytes_; }
+  // Returns a number that is unique in the process.
+  std::uint64_t serial() const { return serial_; }
 
   std::optional<Rank> Find(const git::ObjectId& id) const;
   const git::BitSet& OfType(git::ObjectType type) const { return bitmaps_.OfType(type); }
 
-  // These require rank < count().
+  // The following functions require rank < count().
   git::ObjectId IdOf(Rank rank) const;
   git::ObjectType TypeOf(Rank rank) const;
   std::optional<git::BitSet> FindReachable(Rank rank) const;
   Notes& NotesOf(Rank rank) const { return entries_[rank].notes; }
 
-  // The whole entry in its pack.
+  // Returns the object's whole entry in its pack.
   std::string_view BytesOf(Rank rank) const { return {entries_[rank].begin, entries_[rank].size}; }
-  // `stream_at` counts from the beginning of the entry.
+  // Parses the object's entry. In the result, `stream_at` counts from the beginning of the entry.
   Result<git::PackEntry> ParseEntry(Rank rank) const;
-  // The base of the stored delta, kWhole, or kUnusable for a damaged entry.
+  // Returns the rank of the stored delta's base, kWhole if the entry is no delta, or kUnusable if the entry is damaged.
   Rank BaseOf(Rank rank) const {
     const Rank base = entries_[rank].base.load(std::memory_order_acquire);
     return base == kUnread ? ReadBase(rank) : base;
   }
-  // After BaseOf(): whether the entry names its base by the distance to BytesOf(base).
+  // Returns whether the entry names its base by the distance to BytesOf(base). Call it after BaseOf().
   bool HasDistance(Rank rank) const {
     return entries_[rank].has_distance.load(std::memory_order_relaxed);
   }
-  // Of BytesOf(), as the index of its pack has it.
+  // Returns the CRC-32 of BytesOf(rank), as the index of the object's pack records it.
   std::uint32_t CrcOf(Rank rank) const { return entries_[rank].crc; }
 
  private:
@@ -85,11 +89,11 @@ class BitmapIndex {
     mutable Notes notes;
   };
   struct Pack {
-    std::string_view body;  // Without the checksum.
+    std::string_view body;  // The bytes of the pack without its checksum.
     Rank first = 0;
     Rank end = 0;
-    absl::flat_hash_map<std::uint64_t, Rank>
-        duplicates{};  // By offset: entries whose object another pack supplies.
+    // Maps the offsets of the entries whose object another pack supplies to that object's rank.
+    absl::flat_hash_map<std::uint64_t, Rank> duplicates{};
   };
 
   BitmapIndex(git::ObjectFormat format, git::MultiPackFile file, git::BitmapFile bitmaps);
@@ -106,9 +110,9 @@ class BitmapIndex {
   const git::BitmapFile bitmaps_;
   std::uint64_t serial_ = 0;
   std::uint64_t memory_bytes_ = 0;
-  std::vector<Rank> ranks_;     // By position in file_.
-  std::vector<Entry> entries_;  // By rank.
-  std::vector<Pack> packs_;     // Those that supply an object, by rank.
+  std::vector<Rank> ranks_;     // The rank of each position in file_.
+  std::vector<Entry> entries_;  // The entry of each rank.
+  std::vector<Pack> packs_;     // The packs that supply an object, ordered by rank.
 };
 
 }  // namespace quorate::objects::internal

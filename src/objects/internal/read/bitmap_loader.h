@@ -18,13 +18,13 @@ class BitmapIndex;
 
 class BitmapLoader {
  public:
-  // `packed` and `cache` outlive it.
+  // `packed` and `cache` must outlive the loader.
   BitmapLoader(std::string directory, git::ObjectFormat format, PackedObjects& packed,
                ObjectCache& cache)
       : directory_(std::move(directory)), format_(format), packed_(packed), cache_(cache) {}
   ~BitmapLoader();
 
-  // The result keeps its files, and is never null.
+  // Returns the current index, which is never null and keeps its files open. Otherwise it fails:
   //   kCorruption  the multi-pack index or the bitmap does not match its checksum
   //   otherwise    the store has no usable index now
   Result<std::shared_ptr<const BitmapIndex>> Current();

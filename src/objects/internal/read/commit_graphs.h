@@ -1,4 +1,4 @@
-// CommitGraphs: the commit-graph files that housekeeping has Git write for a store.
+// CommitGraphs opens the commit-graph files that Git writes for a store during housekeeping.
 //
 // They only save time, so a file that is missing or damaged is ignored. They may lack new commits, and
 // may have commits that were removed since. Safe from any thread; calls may block on the disk.
@@ -18,17 +18,18 @@ namespace quorate::objects::internal {
 
 class CommitGraphs {
  public:
-  // `files` outlives it.
+  // `files` must outlive this object.
   CommitGraphs(std::string directory, git::ObjectFormat format, env::FileSystem& files)
       : directory_(std::move(directory)), format_(format), files_(files) {}
 
-  // Verifies the checksum of each file when it opens it. The result keeps its files.
+  // Returns the current commit-graph, which keeps its files open. Verifies the checksum of each file when it opens it.
   std::shared_ptr<const git::CommitGraph> Current();
   void OnChanged();
   Status Remove();
 
-  // Git hashes a path beyond ASCII with the `char` of its machine, and misreads the filters of a machine with the other
-  // signedness. Call the first before Git writes filters. The second reports whether they are from such a machine.
+  // Git hashes a non-ASCII path with the `char` type of its machine, and misreads the changed-path filters of a machine
+  // with the other signedness. Call RecordCharType() before Git writes filters. HasForeignFilters() returns whether the
+  // filters are from such a machine.
   Status RecordCharType();
   bool HasForeignFilters();
 

@@ -1,7 +1,7 @@
-// Loose objects: one zlib file each, objects/<2 hex>/<the rest>, as Git has them.
+// LooseObjects reads loose objects in Git's format: one zlib file for each object, at objects/<2 hex>/<the rest>.
 //
-// Quorate wrote them before it wrote packs only, and a `git` command of an administrator may. They
-// are read, and moved into packs by housekeeping. A power cut may have left a file empty or cut off.
+// Early builds of Quorate wrote loose objects, and an administrator's `git` command may write them. The store reads
+// them, and housekeeping moves them into packs. A power cut may have left a file empty or truncated.
 //
 // Safe from any thread.
 #pragma once
@@ -25,14 +25,16 @@ class LooseObjects {
   LooseObjects(std::string objects, git::ObjectFormat format, env::FileSystem& files)
       : objects_(std::move(objects)), format_(format), files_(files) {}
 
-  // Nothing: no such file. kCorruption: it is there and damaged.
+  // Returns the object's type and size, or nullopt if its file does not exist. Fails with kCorruption if the file is
+  // damaged.
   Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id);
-  // Also kResourceExhausted: its content is larger than `size_max`.
+  // Returns the object, or nullopt if its file does not exist. Fails like FindHead(), and with kResourceExhausted if
+  // the content is larger than `size_max`.
   Result<std::optional<git::Object>> Find(const git::ObjectId& id, std::uint64_t size_max);
 
-  // At most `count_max` of them, damaged ones too.
+  // Lists at most `count_max` loose objects, including damaged ones.
   Result<std::vector<git::ObjectId>> List(std::size_t count_max);
-  // The file of `id`.
+  // Returns the path of the object's file.
   std::string Path(const git::ObjectId& id) const;
 
  private:

@@ -1,4 +1,4 @@
-// What a look-up reports of an object without reading its content.
+// ObjectHead holds the facts that a look-up reports about an object without reading its content.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,8 @@ namespace quorate::objects::internal {
 struct ObjectHead {
   git::ObjectType type;
   std::uint64_t size = 0;
-  // If it is stored as a delta: the number of deltas in its chain, and the size of the object at the end.
+  // If the object is stored as a delta, `deltas` is the length of its chain, and `base_size` is the size of the whole
+  // object at the end of the chain.
   std::size_t deltas = 0;
   std::uint64_t base_size = 0;
 };

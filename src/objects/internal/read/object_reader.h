@@ -1,7 +1,7 @@
-// The objects that a store has: recent ones in memory, loose ones, packed ones.
+// ObjectReader finds the objects of a store, whether they are recent ones in memory, loose or packed.
 //
-// Recent and loose objects move into packs, and each is found in its pack before it leaves the old
-// place. So a look-up that asks the packs last does not miss an object on its way. What was dropped is not found.
+// Recent and loose objects move into packs, and each can be found in its pack before it leaves the old place. So a
+// look-up that searches the packs last does not miss an object that is moving. Look-ups do not find dropped objects.
 #pragma once
 
 #include <cstdint>
@@ -25,21 +25,23 @@ namespace quorate::objects::internal {
 // Safe from any thread.
 class ObjectReader {
  public:
-  // All outlive it. `recent`, `loose` and `dropped` may be null: then there are none. `damage` hears of each
-  // kCorruption; it is null for objects that a client has sent.
+  // All arguments must outlive the reader. `recent`, `loose` and `dropped` may be null if there are no such objects.
+  // The reader reports each kCorruption to `damage`, which is null for objects that a client has sent.
   ObjectReader(const RecentObjects* recent, LooseObjects* loose, PackedObjects& packed,
                const DroppedObjects* dropped, const DamageWatch* damage = nullptr)
       : recent_(recent), loose_(loose), packed_(packed), dropped_(dropped), damage_(damage) {}
 
-  // Nothing: there is none. kCorruption: it is there only in damaged form.
+  // Returns the object's type and size, or nullopt if it does not exist. Fails with kCorruption if the object exists
+  // only in damaged form.
   Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id);
-  // Checks that it hashes to its name. Also kResourceExhausted: larger than `size_max`.
+  // Returns the object, after checking that it hashes to its id. Fails like FindHead(), and with kResourceExhausted if
+  // the object is larger than `size_max`.
   Result<std::optional<git::Object>> Find(const git::ObjectId& id, std::uint64_t size_max);
-  // The same, also if it was dropped: what the log has again may build on it.
+  // Works like Find(), but also returns a dropped object, because a log entry that is redone may build on it.
   Result<std::optional<git::Object>> FindForRedo(const git::ObjectId& id, std::uint64_t size_max);
-  // Like Find(), but neither copies nor hashes a packed object. It relies on zlib's checksum.
+  // Works like Find(), but neither copies nor hashes a packed object. It relies on zlib's checksum.
   Result<std::optional<SharedObject>> FindQuickly(const git::ObjectId& id, std::uint64_t size_max);
-  // Nothing: there is none, or it is loose.
+  // Returns the object as its pack stores it, or nullopt if the object does not exist or is loose.
   Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id);
 
   bool IsDropped(const git::ObjectId& id) const {
@@ -61,7 +63,7 @@ class ObjectReader {
   const DamageWatch* const damage_;
 };
 
-// Where a look-up may continue: each is asked until one has the object.
+// ObjectSource bundles the look-ups that ResolveTarget() uses. Each may search several places until one has the object.
 struct ObjectSource {
   std::function<Result<std::optional<ObjectHead>>(const git::ObjectId&)> find_head;
   std::function<Result<std::optional<git::Object>>(const git::ObjectId&)> find;
@@ -71,10 +73,11 @@ struct ResolvedTarget {
   git::ObjectType type;
   std::optional<git::ObjectId> peeled;
 };
-// What the inner tags of chains finally point at. With it, many references into one long chain read
-// that chain once.
+// PeeledTags maps the inner tags of chains to the objects that they finally point at. With it, many references into one
+// long chain read that chain only once.
 using PeeledTags = std::map<git::ObjectId, git::ObjectId>;
-// What `id` is and, of an annotated tag, what it finally points at. kNotFound.
+// Returns the type of `id` and, for an annotated tag, the object that it finally points at. Fails with kNotFound if an
+// object does not exist.
 Result<ResolvedTarget> ResolveTarget(const git::ObjectId& id, const ObjectSource& source,
                                      PeeledTags& known);
 

@@ -1,4 +1,5 @@
-// Reads the head of each entry of an indexed pack, with the parsers of PackView. Git accepts heads that they refuse.
+// ReadEntryHeads() reads the head of each entry of an indexed pack with the parsers of PackView. This check is needed
+// because Git accepts heads that those parsers refuse.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +15,13 @@ namespace quorate::objects::internal {
 
 struct IndexedPackFiles {
   std::string pack;
-  std::string index;  // Version 2.
+  std::string index;  // The path of the pack's index, which must have version 2.
   // Entries from this offset of the pack on are not looked at.
   std::uint64_t end = std::numeric_limits<std::uint64_t>::max();
 };
 
-// Gets the offset of each entry that is a blob, or a delta of an unknown type, and the size of its object.
+// This callback receives the offset of each entry that is a blob, or a delta of an unknown type, and the size of its
+// object.
 using OnBlobEntry = std::function<void(std::uint64_t offset, std::uint64_t size)>;
 
 // Returns the size of the largest object, unpacked. It follows no delta, and sorts at most 32 MiB of offsets at a time.

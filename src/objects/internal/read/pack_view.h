@@ -1,4 +1,4 @@
-// PackView: reads the objects of one stored pack through its index.
+// PackView reads the objects of one stored pack through its index.
 //
 // It borrows the bytes of both files and never reads beyond them, whatever they contain. zlib's
 // checksum covers each content, but nothing here checks that an object hashes to its name.
@@ -22,7 +22,8 @@
 
 namespace quorate::objects::internal {
 
-// The size of the object of an entry of `body`, which for a delta is in its compressed data. Fails with kCorruption.
+// Returns the size of the object that an entry of the pack `body` stores. For a delta, it reads the size from the
+// compressed data. Fails with kCorruption.
 Result<std::uint64_t> SizeOfObject(std::string_view body, const git::PackEntry& entry);
 
 class PackView {
@@ -32,11 +33,13 @@ class PackView {
 
   const git::NameTable& names() const { return index_.names(); }
 
-  // `position` is one of names().
+  // Returns the type and size of the object at `position` in names().
   Result<ObjectHead> HeadAt(std::uint32_t position) const;
-  // Also kResourceExhausted: the object is larger than `size_max`, or a base of it is larger than that and 512 MiB.
+  // Returns the object at `position`. Fails with kResourceExhausted if the object is larger than `size_max`, or if one
+  // of its bases is larger than both `size_max` and 512 MiB.
   Result<SharedObject> ObjectAt(std::uint32_t position, std::uint64_t size_max) const;
-  // The result has no owner. The first call sorts all offsets, and keeps 4 bytes for each object.
+  // Returns the stored form of the object at `position`, without an owner. The first call sorts all offsets, and keeps
+  // 4 bytes for each object.
   Result<PackedForm> FormAt(std::uint32_t position) const;
 
  private:
@@ -54,12 +57,12 @@ class PackView {
 
   const git::ObjectFormat format_;
   const git::PackIndex index_;
-  const std::string_view
-      body_;  // Without the checksum. Empty if the pack is not that of the index.
+  // The bytes of the pack without its checksum. The view is empty if the pack does not belong to the index.
+  const std::string_view body_;
   ObjectCache& cache_;
   const std::uint64_t serial_;
   mutable std::once_flag sorted_;
-  mutable std::vector<std::uint32_t> by_offset_;  // Positions.
+  mutable std::vector<std::uint32_t> by_offset_;  // The positions in names(), sorted by offset.
 };
 
 }  // namespace quorate::objects::internal

@@ -1,4 +1,4 @@
-// PackedObjects: the objects in the packs of one directory, for SHA-1 and SHA-256.
+// PackedObjects reads the objects in the packs of one directory, for SHA-1 and SHA-256.
 //
 // It lists the directory at the first look-up, and again only after OnChanged(). So code that adds a
 // pack must call OnChanged() before the objects leave their former place. Open packs stay readable
@@ -33,14 +33,15 @@ struct ObjectCache;
 
 namespace quorate::objects::internal {
 
-// For an entry that does not match the CRC-32 in the index of its pack.
+// Returns the error for an entry that does not match the CRC-32 in the index of its pack.
 inline Error WrongCrc(const git::ObjectId& id) {
   return {Code::kCorruption, "object " + id.ToHex() + " does not match the CRC of its index"};
 }
 
 class PackedObjects {
  public:
-  // `files`, `cache` and `damage` outlive it. `damage` hears of a damaged copy that a look-up passes over; it may be null.
+  // `files`, `cache` and `damage` must outlive this object. A look-up that skips a damaged copy reports it to `damage`,
+  // which may be null.
   PackedObjects(std::string directory, git::ObjectFormat format, env::FileSystem& files,
                 ObjectCache& cache, const DamageWatch* damage = nullptr)
       : directory_(std::move(directory)),
@@ -49,13 +50,14 @@ class PackedObjects {
         cache_(cache),
         damage_(damage) {}
 
-  // Reads only indexes.
+  // Returns whether a pack has the object. Reads only indexes.
   Result<bool> Contains(const git::ObjectId& id);
   Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id);
-  // Also kResourceExhausted: the content is larger than `size_max`. Does not check the hash.
+  // Returns the object without checking its hash. Fails with kResourceExhausted if the content is larger than
+  // `size_max`.
   Result<std::optional<SharedObject>> Find(const git::ObjectId& id, std::uint64_t size_max);
   Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id);
-  // As QuerySource::ForEachId(), for the objects of the packs and `others` together.
+  // Works like QuerySource::ForEachId() on the objects of the packs and `others` together.
   Status ForEachId(const git::ObjectId& first, std::size_t bytes,
                    const std::set<git::ObjectId>& others,
                    const std::function<Status(const git::ObjectId&)>& visit);
@@ -64,12 +66,12 @@ class PackedObjects {
     std::shared_ptr<const env::MappedFile> index;
     std::shared_ptr<const env::MappedFile> data;
   };
-  // The present files of the pack with this name. Nothing: they cannot be opened.
+  // Returns the current files of the pack with this name, or nullopt if they cannot be opened.
   std::optional<Files> FindFiles(const std::string& name);
 
-  // The pack with this name (without a suffix) was added, replaced or removed.
+  // Notes that the pack with this name (without a suffix) was added, replaced or removed.
   void OnChanged(const std::string& name);
-  // Any pack may have been.
+  // Notes that any pack may have been added, replaced or removed.
   void OnAllChanged();
 
  private:
@@ -88,10 +90,12 @@ class PackedObjects {
   ObjectCache& cache_;
   const DamageWatch* const damage_;
 
-  // Also held while the directory is listed. So a listing cannot miss both a new pack and those that it replaces.
+  // The mutex is also held while the directory is listed. So a listing cannot miss both a new pack and the packs that
+  // it replaces.
   Mutex mutex_;
   std::map<std::string, std::shared_ptr<const Pack>> open_ QUORATE_GUARDED_BY(mutex_);
-  std::shared_ptr<const PackList> list_ QUORATE_GUARDED_BY(mutex_);  // Null after a change.
+  // The list is null after a change, until the next look-up.
+  std::shared_ptr<const PackList> list_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::objects::internal

@@ -1,5 +1,4 @@
-// RecentObjects: the objects of the newest small packs, held in memory until they are written as
-// one pack.
+// RecentObjects holds the objects of the newest small packs in memory, until a flush writes them as one pack.
 //
 // A thousand small pushes thus leave a few packs, not thousands of files. Nothing is lost with the
 // memory: the log keeps an entry until the pack that has its objects is durable.
@@ -31,8 +30,8 @@ class RecentObjects {
   explicit RecentObjects(std::size_t packs_max) : packs_max_(packs_max) {}
 
   struct Pack {
-    Lsn lsn;            // The entry that brought it.
-    std::string bytes;  // As the log has it.
+    Lsn lsn;            // The log entry that brought the pack.
+    std::string bytes;  // The pack as the log stores it.
     std::shared_ptr<const std::vector<git::UnpackedObject>> objects;
   };
   using Packs = std::vector<std::shared_ptr<const Pack>>;
@@ -40,16 +39,17 @@ class RecentObjects {
   void Add(std::shared_ptr<const Pack> pack);
 
   std::optional<ObjectHead> FindHead(const git::ObjectId& id) const;
-  // kResourceExhausted: its content is larger than `size_max`.
+  // Returns the object, or nullopt if it is not in memory. Fails with kResourceExhausted if its content is larger than
+  // `size_max`.
   Result<std::optional<SharedObject>> Find(const git::ObjectId& id, std::uint64_t size_max) const;
-  // As it was pushed. The base of a delta may be any object of the store.
+  // Returns the object in the form in which it was pushed. The base of a delta may be any object of the store.
   std::optional<PackedForm> FindForm(const git::ObjectId& id) const;
 
-  // In the order in which they were added.
+  // Returns the packs in the order in which they were added.
   Packs List() const;
-  // The oldest `packs`, as List() returned them, can be found on the disk.
+  // Removes the oldest `packs`, as List() returned them. Call it once their objects can be found on the disk.
   void Forget(const Packs& packs);
-  // They should be written before another pack is added.
+  // Returns whether the packs should be flushed before another one is added.
   bool IsFull() const;
 
  private:
@@ -64,7 +64,8 @@ class RecentObjects {
   const std::size_t packs_max_;
   mutable Mutex mutex_;  // Guards what follows.
   Packs packs_ QUORATE_GUARDED_BY(mutex_);
-  std::size_t bytes_ QUORATE_GUARDED_BY(mutex_) = 0;  // Of all contents and packs.
+  // The total size of all packs and their unpacked contents.
+  std::size_t bytes_ QUORATE_GUARDED_BY(mutex_) = 0;
   std::unordered_map<git::ObjectId, Place, Hash> places_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -19,8 +19,8 @@ namespace {
 // Git's own limit. Longer chains make an object slow to read.
 constexpr int kDeltaDepthMax = 50;
 
-// Joins packs. It copies the compressed bytes of each object, unless they are a delta that cannot
-// be kept: only a base that the joint pack already has will do, so that no two deltas can apply to
+// Merges small packs into one. It copies the compressed bytes of each object, unless they are a delta that cannot
+// be kept: only a base that the new pack already has will do, so that no two deltas can apply to
 // each other.
 class Join {
  public:

@@ -1,7 +1,7 @@
-// Flush: writes the recent objects as one pack, where git finds them.
+// Flush writes the recent objects as one pack into objects/pack, where Git finds them.
 //
-// Safe from any thread; one at a time writes, the others wait. Nothing is synced: the log keeps the
-// entries until a sync of the file system has covered the pack.
+// Safe from any thread: one caller writes at a time, and the others wait. Flush syncs nothing, because the log keeps
+// the entries until a sync of the file system has covered the pack.
 #pragma once
 
 #include "base/ids.h"
@@ -16,13 +16,13 @@ class Flush {
  public:
   explicit Flush(StoreContext& context) : context_(context) {}
 
-  // After Ok() all objects that were recent at the call are in files. Returns the newest entry
-  // whose objects Run() ever wrote. The objects stay readable in memory until their pack is.
+  // Writes all objects that are in memory at the time of the call. Returns the newest log entry whose objects Run() has
+  // ever written. The objects stay readable in memory until their pack is readable.
   Result<Lsn> Run();
 
  private:
   StoreContext& context_;
-  Mutex mutex_;  // Held while a pack is written.
+  Mutex mutex_;  // The mutex is held while a pack is written.
   Lsn newest_;
 };
 

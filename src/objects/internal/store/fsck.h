@@ -1,4 +1,4 @@
-// Fsck: looks for damage in a store, with stock Git.
+// Fsck looks for damage in a store, with stock Git. It has these steps:
 //
 //   folders      each can be listed. An error of the disk counts as damage in every step
 //   indexes      damaged derived indexes are removed, and do not count as damage
@@ -23,7 +23,7 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
-// Runs once.
+// Each instance runs one check.
 class Fsck {
  public:
   Fsck(StoreContext& context, const FsckRequest& request) : context_(context), request_(request) {}

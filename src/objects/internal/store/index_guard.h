@@ -24,16 +24,16 @@ class IndexGuard {
  public:
   explicit IndexGuard(StoreContext& context) : context_(context) {}
 
-  // Ok: the indexes are intact, or gone.
+  // Verifies the indexes, and removes all if one is damaged. After success they are intact or gone.
   Status Verify();
-  // Does nothing if they were verified since the store was opened.
+  // Calls Verify(), unless the indexes were verified since the store was opened.
   Status VerifyOnce();
   Status Discard(const Error& why);
-  // Whether Discard() was called. The indexes of relatives may then be wrong too, despite their checksums.
+  // Returns whether Discard() was called. The indexes of relatives may then be wrong too, despite their checksums.
   bool distrusts_checksums() const { return distrusts_checksums_; }
   // Runs `write` after Verify(), because Git copies from the old files into the new ones.
   Status Renew(const std::function<Status()>& write);
-  // Whether a multi-pack index lacks its bitmap or the commit-graph.
+  // Returns whether the store has a multi-pack index, but lacks its bitmap or the commit-graph.
   Result<bool> AreIncomplete() const;
 
  private:
@@ -42,8 +42,8 @@ class IndexGuard {
   Status DiscardLocked(const Error& why) QUORATE_REQUIRES(mutex_);
 
   StoreContext& context_;
-  Mutex first_mutex_;  // Held during VerifyOnce(), and locked first.
-  Mutex mutex_;        // Held while the files are verified, written or removed.
+  Mutex first_mutex_;  // This mutex is held during VerifyOnce(), and is locked before mutex_.
+  Mutex mutex_;        // This mutex is held while the files are verified, written or removed.
   std::atomic<bool> verified_{false};
   std::atomic<bool> distrusts_checksums_{false};
 };

@@ -1,9 +1,10 @@
-// Writes a sound pack with the readable objects of a damaged one, without an index. Git refuses such a pack as a whole.
+// SalvagePack() writes a valid pack with the readable objects of a damaged one, and needs no index. Git refuses a
+// damaged pack as a whole.
 //
 // The checksum of zlib shows which entries are intact. It does not cover the type of an entry, so the result may have
 // the content of an object under another type and name.
 //
-// Needs about 400 bytes of memory for each object, and the bases of one chain of deltas. Blocks.
+// The function needs about 400 bytes of memory for each object, plus the bases of one chain of deltas. It blocks.
 #pragma once
 
 #include <string>

@@ -97,7 +97,7 @@ Status PackTable::Retire(const std::vector<PackFile>& packs) {
   return Ok();
 }
 
-// A crash leaves them where they are, and the next run joins them again.
+// A crash leaves them where they are, and the next run repacks them again.
 Status PackTable::RemoveRetired() {
   for (const std::string& name : context_.git_readers.TakeUnused()) {
     const MutexLock lock(mutex_);  // No pack takes the name meanwhile.
@@ -105,7 +105,7 @@ Status PackTable::RemoveRetired() {
       continue;  // The log has brought the pack again.
     }
     QUORATE_CHECK(!context_.inventory.HasPack(name));
-    // A pack without an index may be all that is left of somebody's work after a fault of the disk, so
+    // A pack without an index may be all that is left of a user's work after a fault of the disk, so
     // nothing that finds one may remove it. This one is known by its name if the process ends here.
     const std::string path = context_.packs() + "/" + name;
     QUORATE_TRY(context_.files.Rename(path + ".pack", path + std::string(kReplaced)));

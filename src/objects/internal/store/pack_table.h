@@ -48,7 +48,7 @@ class PackTable {
   Status Retire(const std::vector<PackFile>& packs);
   // Removes the replaced packs that no process reads any more.
   Status RemoveRetired();
-  // Removes what a killed process has left of a replaced pack.
+  // Removes the files that a killed process has left of a replaced pack.
   Status FinishRemoval(const std::string& directory, const std::string& pack);
 
  private:

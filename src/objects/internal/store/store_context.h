@@ -1,4 +1,4 @@
-// StoreContext: what the parts of one ObjectStore share.
+// StoreContext holds the state that the parts of one ObjectStore share.
 #pragma once
 
 #include <atomic>
@@ -38,40 +38,40 @@
 
 namespace quorate::objects::internal {
 
-// Counts the users of each staged pack, so that a pack in use is not removed. Users are running
-// pushes, of which two may have the same pack, and log entries that name the pack. Safe from any
-// thread.
+// StagedPacks counts the users of each staged pack, so that a pack in use is not removed. Users are running pushes, of
+// which two may have the same pack, and log entries that name the pack. Safe from any thread.
 class StagedPacks {
  public:
-  // A push is about to move its pack to staged/. Waits while Discard() removes the same pack of an
+  // Registers a push that is about to move its pack to staged/. Waits while Discard() removes the same pack of an
   // earlier push.
   void Hold(const Sha256Digest& digest);
-  // That push ends, and a log entry may name its pack. The pack stays until Forget().
+  // Ends the hold of a push whose pack a log entry may name. The pack stays until Forget().
   void Leave(const Sha256Digest& digest);
-  // That push ends, and no log entry can name its pack. Calls `remove` if the pack has no other
-  // user.
+  // Ends the hold of a push whose pack no log entry can name. Calls `remove` if the pack has no other user.
   Status Discard(const Sha256Digest& digest, const std::function<Status()>& remove);
-  // That push ends, and its pack is installed or was kept.
+  // Ends the hold of a push whose pack is installed, or was passed to Keep().
   void Release(const Sha256Digest& digest);
 
-  // A log entry names the pack, or is about to.
+  // Notes that a log entry names the pack, or is about to.
   void Keep(const NamedPack& pack);
-  // The pack is installed.
+  // Notes that no log entry needs the staged pack any more, usually because the pack is installed.
   void Forget(const Sha256Digest& digest);
   bool IsNeeded(const Sha256Digest& digest) const;
-  // Whether a push holds the pack that has this name once it is installed.
+  // Returns whether a push holds the pack that will have this name once it is installed.
   bool IsHeld(const std::string& installed_name) const;
-  // Forgets packs that nobody has kept since the last call, after `remove` has removed them.
-  // Spares those of entries after `applied`.
+  // Calls `remove` for each pack that was not kept again since the last call, and then forgets the pack. Spares held
+  // packs, and the packs of entries after `applied`.
   Status ForgetOld(Lsn applied, const std::function<Status(const Sha256Digest&)>& remove);
 
  private:
   void RemoveHolder(const Sha256Digest& digest);  // REQUIRES: mutex_ is held.
 
-  mutable Mutex mutex_;  // Also held while `remove` runs, which takes no other lock.
+  mutable Mutex mutex_;  // The mutex is also held while `remove` runs, which takes no other lock.
   std::map<Sha256Digest, int> holders_;
-  std::map<Sha256Digest, Lsn> named_;  // With the newest entry that is known to name it.
-  std::set<Sha256Digest> old_;         // Those of named_ that the last ForgetOld() met.
+  // Maps each kept pack to the newest log entry that is known to name it.
+  std::map<Sha256Digest, Lsn> named_;
+  // The packs of named_ that were there at the last ForgetOld(), and were not kept again since.
+  std::set<Sha256Digest> old_;
 };
 
 struct StoreContext {
@@ -84,14 +84,14 @@ struct StoreContext {
   std::string incoming() const { return root + "/incoming"; }
   std::string staged() const { return root + "/staged"; }
   std::string git_dir() const { return root + "/git"; }
-  // Makes the directories of the store, unless they are there. A store without objects has none.
+  // Creates the directories of the store, unless they exist. A store without objects has none.
   Status Prepare();
-  // The same, for directories that were lost since.
+  // Works like Prepare(), but also creates directories that were lost after an earlier call.
   Status PrepareAgain();
-  // Where a git process finds all objects of the store, those that were installed before the call.
-  // The result is kept until the process has ended. Blocks.
+  // Returns the place in which a `git` process finds all objects that were installed before the call. The caller keeps
+  // the result until the process has ended. Blocks.
   Result<GitPlace> ForGit();
-  // Makes a file of objects/pack/. Not durable.
+  // Writes a file into objects/pack/ by a rename, without syncing it.
   Status PlaceFile(const std::string& name, std::string_view bytes);
 
   std::string StagedPath(const Sha256Digest& digest, std::string_view suffix) const;
@@ -121,18 +121,19 @@ struct StoreContext {
   Flush flush;
   UnsyncedPacks unsynced;
   PackTable pack_table{*this};
-  // The large fetches since the multi-pack index was renewed. Each walks the objects that the index lacks.
+  // Counts the large fetches since the multi-pack index was renewed. Each walks the objects that the index lacks.
   std::atomic<std::uint64_t> clones{0};
   StagedPacks staged_packs;
-  std::atomic<int> unsynced_names{0};  // See PlaceStaged().
+  // Counts the PlaceStaged() calls whose new names may not be durable yet.
+  std::atomic<int> unsynced_names{0};
   LfsStore lfs{root, files, random, options.inline_bytes_max};
 
  private:
   Status WriteGitDirectory();
 
-  Mutex prepare_mutex_;  // Held while directories are made.
+  Mutex prepare_mutex_;  // The mutex is held while directories are created.
   bool prepared_ = false;
-  std::atomic<std::uint64_t> placed_{0};  // Names temporary files.
+  std::atomic<std::uint64_t> placed_{0};  // This counter gives temporary files unique names.
 };
 
 }  // namespace quorate::objects::internal

@@ -61,7 +61,7 @@ class StraySearch {
 
  private:
   struct Stray {
-    std::optional<git::ObjectType> type{};  // Nothing: it was not read.
+    std::optional<git::ObjectType> type{};  // The type is nullopt if the object was not read.
     bool is_withheld = false;
     bool is_linked = false;  // By one that is not withheld.
   };

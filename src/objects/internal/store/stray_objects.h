@@ -1,6 +1,7 @@
-// Finds the objects that a walk from the references has missed, for example because a damaged commit was their only child.
+// FindStrayObjects() finds the objects that a walk from the references has missed, for example because a damaged commit
+// was their only child.
 //
-// Needs about 70 bytes of memory for each of them. Blocks.
+// It needs about 70 bytes of memory for each such object, and blocks.
 #pragma once
 
 #include <functional>
@@ -14,8 +15,8 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
-// Reads `starts` and all that they reach, except what `is_reached`. `excluded` and the store's dropped objects are withheld,
-// with all that reaches them.
+// Reads `starts` and all objects that they reach, except those for which `is_reached` is true. It withholds `excluded`,
+// the store's dropped objects, and all objects that reach one of those.
 Result<ReachedObjects::Strays> FindStrayObjects(
     StoreContext& store, const std::vector<git::ObjectId>& starts,
     const ReachedObjects::Ids& excluded,

@@ -1,4 +1,4 @@
-// BoundedObjects: reads objects for one fetch, until one of its limits is reached.
+// BoundedObjects reads objects for one fetch, and counts the work until one of the FetchLimits is reached.
 #pragma once
 
 #include <algorithm>
@@ -16,7 +16,7 @@ namespace quorate::objects::internal {
 // Used by one thread. Each function fails with kResourceExhausted at a limit, and otherwise like the source.
 class BoundedObjects {
  public:
-  // `source` outlives this object.
+  // `source` must outlive this object.
   BoundedObjects(FetchSource& source, const FetchLimits& limits)
       : source_(source),
         limits_(limits),
@@ -27,9 +27,9 @@ class BoundedObjects {
   BoundedObjects(const BoundedObjects&) = delete;
   BoundedObjects& operator=(const BoundedObjects&) = delete;
 
-  // Counts an object that the fetch keeps track of by its name.
+  // Counts an object that the fetch tracks by its id.
   Status CountObject();
-  // Counts objects that take one bit each.
+  // Counts objects of the bitmap index, which take one bit each.
   Status CountIndexed(std::uint32_t objects);
   Status CountMemory(std::uint64_t bytes);
   // Counts work that reads nothing and keeps nothing.
@@ -39,10 +39,12 @@ class BoundedObjects {
     objects_left_ = std::min(objects_left_, objects_max);
   }
 
-  // These count only bytes. kNotFound: the object does not exist, or has another type.
+  // These functions count the bytes read, but not the object. They fail with kNotFound if the object does not exist, or
+  // has another type.
   Result<SharedObject> Read(const git::ObjectId& id, git::ObjectType type);
   Result<ObjectHead> ReadHead(const git::ObjectId& id);
-  // Returns nullopt if the object does not exist. kInvalidArgument: it is not a commit.
+  // Returns the links of a commit, or nullopt if the object does not exist. Fails with kInvalidArgument if it is not a
+  // commit.
   Result<std::optional<git::CommitLinks>> FindCommit(const git::ObjectId& id);
 
   FetchSource& source() { return source_; }

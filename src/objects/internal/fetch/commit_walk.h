@@ -1,4 +1,4 @@
-// CommitWalk: finds the commits that a client wants and does not have.
+// CommitWalk finds the commits that a client wants and does not have.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -21,13 +21,14 @@ struct WalkedCommit : git::CommitLinks {
   git::ObjectId id;
 
   bool client_has = false;  // The client has this commit, and its ancestors up to the shallow ones.
-  bool client_shallow = false;  // The client lacks its parents.
-  bool is_cut = false;          // The walk does not follow its parents.
-  bool seen = false;            // It has been in the queue.
-  bool queued = false;          // It is in the queue now.
+  bool client_shallow = false;  // The client lacks this commit's parents.
+  bool is_cut = false;          // The walk does not follow this commit's parents.
+  bool seen = false;            // The commit has been in the queue.
+  bool queued = false;          // The commit is in the queue now.
   bool ordered = false;
-  std::uint32_t depth = 0;  // 1 where the depth begins. 0: it lies beyond the depth.
-  // If it deepens the history of the client: a descendant that the client has.
+  // The depth is 1 for a commit at which counting begins, and 0 for a commit beyond the requested depth.
+  std::uint32_t depth = 0;
+  // If this commit deepens the client's shallow history, `deepens` is a descendant that the client has.
   const WalkedCommit* deepens = nullptr;
 };
 
@@ -41,17 +42,16 @@ class CommitWalk {
   CommitWalk& operator=(const CommitWalk&) = delete;
 
   Status AddWant(const git::ObjectId& id);
-  // Adds a commit that the client has. Returns whether it exists here; if not, it is ignored.
+  // Adds a commit that the client has, and returns whether it exists here. A commit that does not exist is ignored.
   Result<bool> AddHave(const git::ObjectId& id);
   // Adds a commit whose parents the client lacks. One that does not exist here is ignored.
   Status AddShallow(const git::ObjectId& id);
 
-  // Returns whether the client can stop listing what it has. It can if each want has an ancestor
-  // among the haves and their parents. Like Git, this does not follow commits that are older than
-  // all haves.
+  // Returns whether the client can stop listing its haves. It can if each want has an ancestor among the haves and
+  // their parents. Like Git, the walk does not follow commits that are older than all haves.
   Result<bool> EachWantHasCommonCommit();
 
-  // How the list of the client's shallow commits changes.
+  // Boundary describes how the list of the client's shallow commits changes.
   struct Boundary {
     std::vector<git::ObjectId> shallow;
     std::vector<git::ObjectId> unshallow;
@@ -62,17 +62,17 @@ class CommitWalk {
   // them is not found in the history of the wants, because then the references decide whether it is deepened.
   Result<Boundary> Cut(std::uint32_t depth, bool is_relative);
 
-  // Returns the commits to send, each after its parents. If commits are older than their parents, the
-  // result may contain commits that the client has. Call it once. Nothing: there are more than `count_max`.
-  // If `is_covered` returns true for a commit, the walk leaves it out and does not follow its parents.
+  // FindNew() returns the commits to send, each after its parents, or nullopt if there are more than `count_max`. If
+  // commits are older than their parents, the result may contain commits that the client has. If `is_covered` returns
+  // true for a commit, the walk leaves it out and does not follow its parents. Call FindNew() once.
   using Commits = std::vector<const WalkedCommit*>;
   using IsCovered = std::function<bool(const git::ObjectId&)>;
   Result<std::optional<Commits>> FindNew(std::size_t count_max, const IsCovered& is_covered = {});
-  // For a commit of FindNew(): the trees of the parents that the client has or gets.
+  // Returns the trees of those parents of `commit` that the client has or gets. `commit` is a result of FindNew().
   std::vector<git::ObjectId> ParentTrees(const WalkedCommit& commit) const;
-  // The trees of the parents that the client has, even if the history is cut at the commit.
+  // Returns the trees of those parents of `commit` that the client has, even if the history is cut at the commit.
   std::vector<git::ObjectId> KnownParentTrees(const WalkedCommit& commit) const;
-  // The trees of commits that the client has, first those next to the `found` ones.
+  // Returns the trees of commits that the client has, beginning with the commits next to the `found` ones.
   std::vector<git::ObjectId> ClientTrees(const std::vector<const WalkedCommit*>& found) const;
 
   const std::vector<WalkedCommit*>& wants() const { return wants_; }
@@ -112,7 +112,7 @@ class CommitWalk {
 
   std::priority_queue<Queued> queue_;
   std::size_t enqueued_ = 0;
-  std::size_t new_queued_ = 0;  // Queued commits without `client_has`.
+  std::size_t new_queued_ = 0;  // The number of queued commits without `client_has`.
 };
 
 }  // namespace quorate::objects::internal

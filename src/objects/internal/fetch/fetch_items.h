@@ -1,7 +1,7 @@
-// FetchItems: the objects that the client of a fetch gets, and some that it has.
+// FetchItems lists the objects that the client of a fetch gets, and some that it already has.
 //
-// Each has a number. That of an indexed object is its rank, so it costs a few bits. The others
-// follow in the order in which the fetch has met them.
+// Each object has a number, its Item. The number of an object in the BitmapIndex is its rank, so such an object costs
+// only a few bits. The other objects are numbered after those, in the order in which the fetch has met them.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -21,7 +21,7 @@ using Item = std::uint32_t;
 
 class FetchItems {
  public:
-  // The earlier versions at the path of an item, which are the best bases for a delta.
+  // Lineage names earlier versions at the path of an item, which are the best bases for a delta.
   struct Lineage {
     Item former;
     Item first;
@@ -31,7 +31,7 @@ class FetchItems {
   explicit FetchItems(std::shared_ptr<const BitmapIndex> index)
       : index_(std::move(index)), indexed_(index_ == nullptr ? 0 : index_->count()) {}
 
-  // Has no items, but gives indexed objects the same numbers.
+  // Returns an empty list that gives indexed objects the same numbers as this one.
   FetchItems WithSameIndex() const { return FetchItems(index_); }
 
   const BitmapIndex* index() const { return index_.get(); }
@@ -61,8 +61,9 @@ class FetchItems {
   }
 
   git::BitSet sent;
-  git::BitSet seen;            // Also those that the client has, or that its filter leaves out.
-  std::vector<Item> versions;  // Those with a lineage, each after its former one.
+  // `seen` has the sent items, and also those that the client has or that its filter leaves out.
+  git::BitSet seen;
+  std::vector<Item> versions;  // The items that have a lineage, each after its former version.
   absl::flat_hash_map<Item, Lineage> lineages;
 
  private:

@@ -17,14 +17,14 @@ namespace quorate::objects::internal {
 
 class FetchPlanner {
  public:
-  // All arguments outlive it.
+  // All arguments must outlive the planner.
   FetchPlanner(git::ObjectFormat format, const git::FetchArguments& arguments,
                BoundedObjects& objects, const FetchLimits& limits)
       : format_(format), arguments_(arguments), limits_(limits), objects_(objects) {}
 
-  // Appends what precedes the pack. Returns whether a pack follows.
+  // Appends the part of the answer that precedes the pack to `head`. Returns whether a pack follows.
   Result<bool> Negotiate(std::string& head);
-  // Call it once, after Negotiate().
+  // Returns the objects to send. Call it once, after Negotiate().
   Result<FetchItems> Collect(const ForEachTag& for_each_tag);
 
   bool is_clone() const {
@@ -52,9 +52,10 @@ class FetchPlanner {
   CommitWalk commits_{objects_};
   FetchItems items_{nullptr};
   NewObjects new_objects_{format_, objects_, items_, arguments_.filter};
-  std::vector<std::pair<git::ObjectId, git::ObjectType>>
-      named_;                                // Wanted objects other than commits.
-  std::vector<git::ObjectId> tagged_blobs_;  // Unlike those, left out if the client has them.
+  // The wanted objects other than commits.
+  std::vector<std::pair<git::ObjectId, git::ObjectType>> named_;
+  // The blobs that wanted tags point at. Unlike named_, they are left out if the client has them.
+  std::vector<git::ObjectId> tagged_blobs_;
 };
 
 }  // namespace quorate::objects::internal

@@ -16,15 +16,16 @@ namespace quorate::objects::internal {
 
 class FormEncoder {
  public:
-  // `source` outlives it.
+  // `source` must outlive the encoder.
   FormEncoder(FetchSource& source, std::uint64_t size_max) : source_(source), size_max_(size_max) {}
 
   Result<PackedForm> Whole(const git::ObjectId& id);
-  // Nothing: the delta does not pay, or the object is smaller than `size_min`.
+  // Returns the object as a delta on `base`. Returns nullopt if the delta saves too little, or if the object is smaller
+  // than `size_min`.
   Result<std::optional<PackedForm>> Delta(const git::ObjectId& id, const git::ObjectId& base,
                                           std::uint64_t size_min);
 
-  // The bytes that it has unpacked so far.
+  // Returns the bytes that the encoder has unpacked so far.
   std::uint64_t work() const { return work_; }
 
  private:
@@ -35,10 +36,10 @@ class FormEncoder {
 
   FetchSource& source_;
   const std::uint64_t size_max_;
-  std::optional<std::pair<git::ObjectId, SharedObject>>
-      read_;  // By a Delta() that returned nothing.
+  // The object that the last Delta() has read. If that call returned nullopt, Whole() reuses the object.
+  std::optional<std::pair<git::ObjectId, SharedObject>> read_;
   std::uint64_t work_ = 0;
-  std::uint64_t cached_ = 0;  // The weight of its results in the cache.
+  std::uint64_t cached_ = 0;  // The total weight of this encoder's results in the cache.
 };
 
 }  // namespace quorate::objects::internal

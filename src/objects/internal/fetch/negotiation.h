@@ -1,5 +1,5 @@
-// Writes what precedes the pack in the answer to a stateless fetch: acknowledgements and shallow commits.
-// It follows gitprotocol-v2 and gitprotocol-pack, and upload-pack.c of Git 2.39 where they are silent.
+// Negotiate() writes the part of the answer to a stateless fetch that precedes the pack: acknowledgements and shallow
+// commits. It follows gitprotocol-v2 and gitprotocol-pack, and upload-pack.c of Git 2.39 where those are silent.
 #pragma once
 
 #include <string>
@@ -10,8 +10,8 @@
 
 namespace quorate::objects::internal {
 
-// Gives the haves and the shallow commits to `commits`, which has the wants. Returns whether a pack
-// follows, and then the history of `commits` is cut. Fails like CommitWalk.
+// Adds the haves and the shallow commits to `commits`, which already has the wants. Returns whether a pack follows. If
+// one does, the call has cut the history of `commits` with CommitWalk::Cut(). Fails like CommitWalk.
 Result<bool> Negotiate(const git::FetchArguments& arguments, CommitWalk& commits, std::string& out);
 
 }  // namespace quorate::objects::internal

@@ -1,5 +1,5 @@
-// NewObjects: collects the objects of new commits, which are in their trees and not in the trees of
-// their parents. It notes what each one replaces, because that is the best base for a delta.
+// NewObjects collects the objects that are in the trees of new commits and not in the trees of their parents. It notes
+// the version that each object replaces, because that is the best base for a delta.
 #pragma once
 
 #include <cstdint>
@@ -25,25 +25,25 @@ class NewObjects {
   NewObjects(const NewObjects&) = delete;
   NewObjects& operator=(const NewObjects&) = delete;
 
-  // Sends one object, even if the client has it.
+  // Adds one object to the answer, even if the client has it.
   Status Add(const git::ObjectId& id, git::ObjectType type);
-  // Adds the tree and its contents, except for what `bases` have at the same path. These are trees that the
-  // client has completely, or will have through earlier calls. Skips submodules' commits.
+  // Adds the tree and its contents, except for the objects that `bases` have at the same path. `bases` are trees that
+  // the client has completely, or will have through earlier calls. Skips the commits of submodules.
   Status AddTree(const git::ObjectId& id, const std::vector<git::ObjectId>& bases);
-  // Adds all that the commit reaches, if it has a bitmap. Returns whether it has, or was seen before.
-  // A bitmap that has one of `shallows` does not count.
+  // Adds all objects that the commit reaches, if the commit has a bitmap. Returns true if it has one, or was seen
+  // before. A bitmap that contains one of `shallows` is not used.
   bool AddByBitmap(const git::ObjectId& commit, const std::vector<Item>& shallows = {});
-  // The client has all that was added so far.
+  // Treats all objects that were added so far as objects that the client has, so they are not sent.
   void ForgetSent();
-  // Leaves out what the filter excludes of the objects so far.
+  // Removes the objects that the client's filter excludes from those that were added so far.
   Status ApplyFilter(std::uint64_t large_bytes);
-  // Whether moved or copied files may make up much of the answer.
+  // Returns whether moved or copied files may make up much of the answer.
   Result<bool> MayHaveMoved();
-  // Sends nothing that these trees of the client have at any path. Reads them completely.
+  // Removes from the answer the objects that these trees of the client have at any path. Reads the trees completely.
   Status RemoveKnown(const std::vector<git::ObjectId>& client_trees);
-  // Sends nothing that `known` has seen. REQUIRES: it has the same index.
+  // Removes from the answer the objects that `known` has seen. REQUIRES: `known` has the same index.
   void RemoveSeenBy(FetchItems known);
-  // About how many bytes the files of the answer take in the store.
+  // Estimates how many bytes the blobs of the answer take in the store.
   Result<std::uint64_t> EstimateBlobBytes();
 
   bool IsSent(const git::ObjectId& id) const;
@@ -51,7 +51,7 @@ class NewObjects {
  private:
   struct Step {
     Item tree;
-    std::vector<git::ObjectId> bases;  // Trees at the same path.
+    std::vector<git::ObjectId> bases;  // The earlier trees at the same path as `tree`.
   };
 
   Status AddLevel(const Step& step);
@@ -66,8 +66,8 @@ class NewObjects {
   BoundedObjects& objects_;
   FetchItems& items_;
   const git::FetchFilter filter_;
-  bool has_bitmaps_ =
-      false;  // Then indexed objects keep their stored form, so that runs stay long.
+  // True once a bitmap was used. Indexed objects then keep their stored form, so that runs stay long.
+  bool has_bitmaps_ = false;
   std::vector<Step> open_;
 };
 

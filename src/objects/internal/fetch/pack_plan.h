@@ -1,4 +1,4 @@
-// PackPlan: the order of the entries in the pack of a fetch, and the base of each delta.
+// PackPlan fixes the order of the entries in the pack of a fetch, and the base of each delta.
 //
 // An entry is copied if it is whole, or a delta on an object that the client has or gets. Indexed
 // entries keep their order, so most form long runs. Any other object gets a new base if there is a
@@ -20,24 +20,29 @@ namespace quorate::objects::internal {
 struct PackPlan {
   enum class Way : std::uint8_t {
     kCopy,
-    kOnVersion,   // A new delta on `base` if that pays, and otherwise the whole object.
-    kOnRelative,  // The same, but a poor stored delta shows that the relative is not similar.
+    // The step writes a new delta on `base` if that saves enough, and otherwise the whole object.
+    kOnVersion,
+    // The step works like kOnVersion, but tries no delta if the stored delta has more than half of the object's size.
+    // Such a poor delta shows that the relative is not similar.
+    kOnRelative,
     kWhole,
   };
   struct Step {
     Item item = 0;
-    std::uint32_t count = 1;  // More for a run: indexed items with consecutive numbers, all copied.
+    // A count above 1 denotes a run: indexed items with consecutive numbers, all of which are copied.
+    std::uint32_t count = 1;
     Item base = 0;
     Way way = Way::kCopy;
     bool in_order = false;  // Steps with this flag have indexed items, in ascending order.
   };
 
   std::deque<Step> steps;
-  std::vector<std::optional<PackedForm>> stored;  // Of the items that are not indexed.
-  std::uint64_t unpacked_bytes_max = 0;           // The largest object that a step unpacks.
+  // The stored forms of the items that are not indexed.
+  std::vector<std::optional<PackedForm>> stored;
+  std::uint64_t unpacked_bytes_max = 0;  // The size of the largest object that a step unpacks.
 };
 
-// Reads no content. Fails like FetchAnswer::Plan().
+// Plans the pack without reading the content of any object. Fails like FetchAnswer::Plan().
 Result<PackPlan> PlanPack(const FetchItems& items, const git::FetchArguments& arguments,
                           BoundedObjects& objects);
 

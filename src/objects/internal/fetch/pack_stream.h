@@ -1,4 +1,4 @@
-// PackStream: writes the pack of a PackPlan, piece by piece.
+// PackStream writes the pack of a PackPlan, piece by piece.
 //
 // Within a run it copies the stored bytes unchanged, except for the distance to a base that has moved.
 // It compares each entry with its CRC-32 each time, because the bytes may be read from the disk again.
@@ -29,11 +29,12 @@ inline constexpr std::uint64_t kCheckedEntryBytesMax = 16 << 20;
 
 class PackStream {
  public:
-  // `source` and `index` outlive the stream. `index` gets the written entries, and needs a plan without runs.
+  // `source` and `index` must outlive the stream. If `index` is not null, it gets the written entries, and the plan
+  // must have no runs.
   PackStream(git::ObjectFormat format, FetchSource& source, FetchItems items, PackPlan plan,
              bool offset_deltas, git::PackIndexEntries* index = nullptr);
 
-  // Like FetchAnswer::Next(). The result is valid until the next call.
+  // Returns the next piece of the pack, like FetchAnswer::Next(). The result is valid until the next call.
   Result<std::string_view> Next(std::size_t bytes);
   bool done() const { return done_; }
 
@@ -44,7 +45,7 @@ class PackStream {
     std::uint64_t shift;
   };
 
-  // The CRC-32 of an entry that is checked while it is written.
+  // RunningCrc accumulates the CRC-32 of an entry that is checked while it is written.
   struct RunningCrc {
     Item item;
     std::uint32_t expected;
@@ -65,19 +66,21 @@ class PackStream {
 
   DamageWatch* const damage_;  // May be null.
   const FetchItems items_;
-  PackPlan plan_;  // Has the steps that are left.
+  PackPlan plan_;  // The plan has only the steps that are left.
   const bool offset_deltas_;
   git::PackIndexEntries* const index_;
-  git::PackIndexEntry* indexed_ = nullptr;  // That of current_.
+  git::PackIndexEntry* indexed_ = nullptr;  // The element of index_ that describes current_.
   FormEncoder encoder_;
   git::PackHasher hasher_;
 
   std::vector<Stretch> stretches_;
-  absl::flat_hash_map<Item, std::uint64_t> offsets_;  // Of the items that were not in order.
-  Item unmoved_ = 0;    // The items of the run from here on have their stored distances.
-  PackedForm current_;  // Its stream has the bytes that are not yet written.
-  std::optional<RunningCrc> running_;  // Of current_.
-  std::uint64_t written_ = 0;          // Before piece_.
+  // The offsets in the new pack of the items that were not written in order.
+  absl::flat_hash_map<Item, std::uint64_t> offsets_;
+  // The items of the run from this one on have kept their stored distances from each other.
+  Item unmoved_ = 0;
+  PackedForm current_;  // The entry that is being written. Its stream has the bytes that are left.
+  std::optional<RunningCrc> running_;  // The CRC-32 of current_, if it is checked on the fly.
+  std::uint64_t written_ = 0;          // The bytes of the pack that precede piece_.
   std::string piece_;
   bool done_ = false;
 };

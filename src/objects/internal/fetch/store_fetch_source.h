@@ -1,4 +1,4 @@
-// The FetchSource of an ObjectStore.
+// This file provides the FetchSource and QuerySource of an ObjectStore.
 #pragma once
 
 #include <memory>

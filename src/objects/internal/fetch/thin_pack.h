@@ -1,4 +1,5 @@
-// The work of ObjectStore::WritePack(). A small pack is made like the answer to a fetch, and any other by Git.
+// WriteThinPack() implements ObjectStore::WritePack(). It makes a small pack in process, like the answer to a fetch,
+// and leaves any other pack to Git.
 #pragma once
 
 #include <functional>

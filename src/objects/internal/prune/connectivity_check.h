@@ -1,4 +1,5 @@
-// ObjectStore::CheckConnectivity(). Needs about 70 bytes of memory for each object that it reaches.
+// This file implements ObjectStore::CheckConnectivity(). The check needs about 70 bytes of memory for each object that
+// it reaches.
 #pragma once
 
 #include <functional>
@@ -12,8 +13,8 @@ struct StoreContext;
 
 Status CheckConnectivity(StoreContext& context, const ConnectivityRequest& request);
 
-// The same walk, but it goes on after an object that is missing, damaged or part of `request.removal`, unless `on_reached`
-// returns an error. Verifies no pack.
+// WalkConnected() walks like CheckConnectivity(), but continues after an object that is missing, damaged or part of
+// `request.removal`, unless `on_reached` returns an error. It verifies no pack.
 using OnReached = std::function<Status(const git::ObjectId& id, Status read)>;
 Status WalkConnected(StoreContext& context, const ConnectivityRequest& request,
                      const OnReached& on_reached);

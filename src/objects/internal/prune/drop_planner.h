@@ -1,4 +1,4 @@
-// Makes a DropPlan for a store.
+// PlanDrop() makes a DropPlan for a store.
 #pragma once
 
 #include <memory>
@@ -10,8 +10,9 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
-// `context` outlives the plan. REQUIRES: packs are not joined while it exists, and there is no other one. Blocks, for
-// minutes with a large store. kCorruption: an object that is needed is missing, so nothing can be said.
+// `context` must outlive the plan. Blocks, for minutes with a large store. Fails with kCorruption if a needed object is
+// missing, because reachability is then unknown.
+// REQUIRES: while the plan exists, the store is not repacked and has no other plan.
 Result<std::unique_ptr<DropPlan>> PlanDrop(StoreContext& context, const DropRequest& request);
 
 }  // namespace quorate::objects::internal

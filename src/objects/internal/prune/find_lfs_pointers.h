@@ -1,4 +1,5 @@
-// Reads the LFS pointers among the objects of a store, as the calls of ObjectStore.
+// These functions read the LFS pointers among the objects of a store. They implement the ObjectStore methods of the
+// same names.
 #pragma once
 
 #include <memory>
@@ -17,7 +18,8 @@ namespace internal {
 
 struct StoreContext;
 
-// Nothing: the object is not a pointer. kCorruption: it cannot be read.
+// Returns the pointer, or nullopt if the object is not an LFS pointer. Fails with kCorruption if the object cannot be
+// read.
 Result<std::optional<git::LfsPointer>> ReadLfsPointer(StoreContext& context,
                                                       const git::ObjectId& id);
 

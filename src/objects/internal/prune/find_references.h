@@ -1,4 +1,4 @@
-// Which references need an object.
+// FindReferencesTo() finds the references that need an object.
 #pragma once
 
 #include <string>
@@ -11,8 +11,8 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
-// The first `names_max` of those in `view` (git/view.h) that reach it; none if none does. Blocks, for minutes with a
-// long history.
+// Returns the first `names_max` references in `view` (git/view.h) that reach the object `id`. The result may be empty.
+// Blocks, for minutes with a long history.
 Result<std::vector<std::string>> FindReferencesTo(StoreContext& context, const std::string& view,
                                                   const git::ObjectId& id, std::size_t names_max);
 

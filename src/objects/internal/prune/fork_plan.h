@@ -1,4 +1,5 @@
-// Finds the objects that a new fork does not need, at the cost of what has changed since the last fork of its origin.
+// FindUnneededInFork() finds the objects that a new fork does not need. Its cost depends only on what has changed since
+// the last fork of the same origin.
 #pragma once
 
 #include <functional>
@@ -14,11 +15,11 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
-// Returns all that the tips reach.
+// This callback returns all objects that the tips reach.
 using WalkHistory = std::function<Result<NameSet>(const std::vector<git::ObjectId>& tips)>;
 
-// Returns the raw names, in order, of the objects in `packs` that are neither reached nor dropped. kResourceExhausted: an
-// object is too large to be read in process. Blocks.
+// Returns the sorted raw ids of the objects in `packs` that are neither reached nor dropped. Fails with
+// kResourceExhausted if an object is too large to be read in process. Blocks.
 Result<std::string> FindUnneededInFork(StoreContext& context, const std::vector<PackFile>& packs,
                                        const DropRequest& request, const WalkHistory& walk_history);
 

@@ -1,4 +1,4 @@
-// Lists the objects of packs, and the objects to which they refer directly.
+// These functions list the objects of packs, and the objects to which those refer directly.
 #pragma once
 
 #include <cstdint>
@@ -13,13 +13,15 @@
 
 namespace quorate::objects::internal {
 
-// For all objects in the packs of `place`, without its alternates. Blocks, for minutes with many of them.
+// Calls `on_link` for each direct reference from an object in the packs of `place`, not counting its alternates.
+// Blocks, for minutes with many objects.
 Status ForEachLinkIn(
     const GitPlace& place, git::ObjectFormat format, env::ChildLauncher& children,
     const std::stop_token& cancelled,
     const std::function<void(const git::ObjectId& from, const git::ObjectId& to)>& on_link);
 
-// For the same objects, without reading their content. Also fails like `visit`.
+// Calls `visit` for each object in the packs of `place`, not counting its alternates. Reads no content. An error of
+// `visit` is passed on.
 Status ForEachObjectIn(const GitPlace& place, git::ObjectFormat format,
                        env::ChildLauncher& children, const std::stop_token& cancelled,
                        const std::function<Status(const git::ObjectId& id, git::ObjectType type,

@@ -50,7 +50,7 @@ Status ReachLayers::AddLayer(Ids tips, const Walk& walk) {
   return Ok();
 }
 
-// Joins two neighbours above the bottom layer.
+// Merges two neighbours above the bottom layer.
 void ReachLayers::MergeSmallestLayers() {
   const auto size_at = [](auto at) { return at[0]->names.count() + at[1]->names.count(); };
   auto smallest = layers_.begin() + 1;

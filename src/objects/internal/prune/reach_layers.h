@@ -1,10 +1,11 @@
-// ReachLayers: exactly the objects that some tips reach, kept so that similar tips cost only their difference
-// (docs/decisions/0073-forks-share-what-their-tips-reach.md).
+// ReachLayers holds exactly the objects that some tips reach, in layers, so that an update to similar tips costs only
+// the difference (docs/decisions/0073-forks-share-what-their-tips-reach.md).
 //
-// Each layer has what its tips add to the layers below. The default branch lies at the bottom, because it seldom loses a
-// commit. What an id reaches never changes, so the layers hold in every store. They need the raw name of each object.
+// Each layer has the objects that its tips add to the layers below. The default branch lies at the bottom, because it
+// seldom loses a commit. The set that an id reaches never changes, so the layers are valid in every store. They need
+// memory for the raw id of each object.
 //
-// A value whose copies share their layers.
+// ReachLayers is a value type, and copies share their layers.
 #pragma once
 
 #include <cstddef>
@@ -26,17 +27,17 @@ class ReachLayers {
  public:
   using Ids = std::vector<git::ObjectId>;
   using IsKnown = std::function<bool(const git::ObjectId&)>;
-  // Returns what `tips` reach without passing a known object. It asks for every object that it meets. `is_known` is null for
-  // the bottom layer.
+  // This callback returns the objects that `tips` reach without passing through a known object. It must call `is_known`
+  // for every object that it meets. `is_known` is null for the bottom layer.
   using Walk = std::function<Result<NameSet>(const Ids& tips, const IsKnown& is_known)>;
 
-  // Afterwards it has exactly what `tips` reach. Fails like `walk`.
+  // Updates the layers to hold exactly the objects that `tips` reach. An error of `walk` is passed on.
   Status Update(const std::set<git::ObjectId>& tips, const ForkStart& start, const Walk& walk);
-  // Removes what only the fork's own pushes reach.
+  // Removes the layers that only the fork's own pushes reach.
   void KeepOnlyStart();
 
   bool Contains(std::string_view raw_name) const;
-  // Null without layers.
+  // Returns the objects of the bottom layer, or null if there are no layers.
   std::shared_ptr<const NameSet> bottom() const;
   std::size_t bytes() const;
 
@@ -44,7 +45,8 @@ class ReachLayers {
   struct Layer {
     NameSet names;
     Ids tips;
-    std::set<git::ObjectId> linked_tips;  // Those of lower layers to which its objects refer.
+    // The tips of lower layers to which this layer's objects refer.
+    std::set<git::ObjectId> linked_tips;
   };
 
   Status AddLayer(Ids tips, const Walk& walk);
@@ -55,7 +57,7 @@ class ReachLayers {
   std::size_t of_start_ = 0;
 };
 
-// `ids` has each once.
+// Returns `ids` as a NameSet. `ids` must have no duplicates.
 NameSet SortedNamesOf(git::ObjectFormat format, std::vector<git::ObjectId> ids);
 
 }  // namespace quorate::objects::internal

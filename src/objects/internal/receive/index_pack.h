@@ -1,5 +1,5 @@
-// IndexPack: streams a pack through `git index-pack` into a quarantine directory below incoming/.
-// It also holds the quarantine of a pack that was indexed in process.
+// IndexPack streams a pack through `git index-pack` into a quarantine directory below incoming/. It also holds the
+// quarantine of a pack that was indexed in process.
 //
 // Used by one thread at a time; calls block. Destroying the object kills the process and removes
 // the directory.
@@ -27,24 +27,25 @@ namespace quorate::objects::internal {
 class IndexPack {
  public:
   enum class Checks {
-    // For the pack of a push. Its objects must be well-formed and readable by the server, and everything
+    // kStrict checks the pack of a push. Its objects must be well-formed and readable by the server, and every object
     // that they refer to must exist.
     kStrict,
-    // The same without limits on the size of the pack and of its objects. Only Git reads the entries.
+    // kAnySize checks like kStrict, but does not limit the size of the pack or of its objects. Only Git reads the
+    // entries.
     kAnySize,
-    // For a pack that passed the checks when it was received. The process does not see the store,
-    // because after a power cut the store may have torn copies of the same objects. So the pack
-    // must be complete. A thin one fails with kInvalidArgument.
+    // kNone is for a pack that passed the checks when it was received. The process does not see the store, because
+    // after a power cut the store may have torn copies of the same objects. So the pack must be complete. A thin one
+    // fails with kInvalidArgument.
     kNone,
   };
-  // `objects` is the number in the header of the pack. `on_progress` gets git's progress lines
-  // during Write() and Finish(); it may be null. A request on `cancelled` kills the process.
-  // `levels` are the fsck levels of kStrict.
+  // Start() starts the process. `objects` is the count in the header of the pack. `on_progress` gets Git's progress
+  // lines during Write() and Finish(), and may be null. A stop request on `cancelled` kills the process. `levels` are
+  // the fsck levels of kStrict.
   using OnProgress = std::function<void(std::string_view line)>;
   static Result<std::unique_ptr<IndexPack>> Start(
       StoreContext& context, Checks checks, std::uint32_t objects, OnProgress on_progress,
       std::stop_token cancelled, const git::FsckLevels& levels = git::FsckLevels());
-  // Writes a pack with the objects `heads`, and starts no process. The result is finished.
+  // Of() writes a pack with the objects `heads`, and starts no process. The result needs no Finish().
   using Heads = std::vector<std::pair<git::ObjectId, ObjectHead>>;
   static Result<std::unique_ptr<IndexPack>> Of(StoreContext& context,
                                                const git::CompletedPack& completed, Heads heads);
@@ -52,26 +53,26 @@ class IndexPack {
   IndexPack(const IndexPack&) = delete;
   IndexPack& operator=(const IndexPack&) = delete;
 
-  // Both fail like PackReceiver::Write() and Finish(). After an error the object can only be
-  // destroyed.
+  // These functions fail like PackReceiver::Write() and Finish(). After an error the object can only be destroyed.
   Status Write(std::string_view bytes);
   Status Finish();
 
-  // After Finish(): the complete pack, its index, and a reader that sees only this pack.
+  // After Finish(), these functions return the complete pack, its index, and a reader that sees only this pack.
   std::string pack_path() const { return base_ + ".pack"; }
   std::string index_path() const { return base_ + ".idx"; }
   ObjectReader& reader() { return *reader_; }
   Status ForEachObject(const PackReceiver::OnObject& visit) const;
-  // REQUIRES: the pack is one of Of(), or has passed Checks::kStrict.
+  // Visits the LFS pointers in the pack. REQUIRES: Of() has made the pack, or it has passed Checks::kStrict.
   Status ForEachLfsPointer(const OnLfsPointerBlob& visit) const;
-  // The directories in which git finds this pack, without those of the store.
+  // Returns the directories in which Git finds this pack, without those of the store.
   GitPlace Place() const;
-  // Finish() failed only because the pack has an object twice. The complete pack is at pack_path().
-  // It has no index.
+  // Returns whether Finish() failed only because the pack has an object twice. The complete pack is then at
+  // pack_path(), without an index.
   bool holds_repeats() const { return holds_repeats_; }
-  // kInvalidArgument if Git has completed the pack with a dropped object, which it still finds. Needs the index.
+  // Fails with kInvalidArgument if Git has completed the pack with a dropped object, which Git still finds. The pack
+  // must have its index.
   Status CheckAddedBases() const;
-  // After Finish(), also if it failed: the warnings of git.
+  // Returns Git's warnings. Call it after Finish(), even if that failed.
   const WarningLines& warnings() const { return warnings_; }
 
  private:
@@ -91,7 +92,8 @@ class IndexPack {
   StoreContext& context_;
   const std::string directory_;
   const OnProgress on_progress_;
-  std::shared_ptr<const void> hold_;  // On the store, while the child reads it.
+  // The hold keeps the store's files while the child reads them.
+  std::shared_ptr<const void> hold_;
   std::unique_ptr<env::Child> child_;
   std::stop_token cancelled_;
   std::optional<std::stop_callback<std::function<void()>>> kill_;  // Kills child_.
@@ -104,7 +106,8 @@ class IndexPack {
   std::string line_;                  // An incomplete line of stderr.
   std::string errors_;                // Lines that are neither progress nor warnings; bounded.
   std::optional<Heads> heads_;        // Set by Of().
-  std::vector<std::uint64_t> possible_pointers_;  // Their sorted offsets. Set by CheckEntries().
+  // The sorted offsets of the entries that may be LFS pointers. CheckEntries() sets them.
+  std::vector<std::uint64_t> possible_pointers_;
   WarningLines warnings_;
   bool holds_repeats_ = false;
 };

@@ -110,7 +110,7 @@ Status InstallInMemory(StoreContext& context, Lsn lsn, const PackRecord& record)
                    std::make_shared<const std::vector<git::UnpackedObject>>(*std::move(objects)));
 }
 
-// A small pack is joined with others, a larger one stays as it is. What this node calls small may
+// A flush merges a small pack with others, and a larger one stays as it is. What this node calls small may
 // have been changed since the pack was received, so each way falls back to the other: only the
 // first can install a thin pack, and only the second one that is large when unpacked.
 Status InstallFromBytes(StoreContext& context, Lsn lsn, const PackRecord& record,

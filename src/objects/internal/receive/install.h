@@ -1,4 +1,5 @@
-// Makes the objects of committed packs readable: in memory until a flush, or as a pack in its place.
+// InstallPack() makes the objects of a committed pack readable. It keeps them in memory until a flush, or moves the
+// pack into objects/pack.
 #pragma once
 
 #include <memory>
@@ -8,7 +9,7 @@
 
 namespace quorate::objects::internal {
 
-// As PackInstaller::Install().
+// Implements PackInstaller::Install() for a pack of objects.
 Status InstallPack(StoreContext& context, Lsn lsn, const PackRecord& record,
                    const QuarantinedPack* local);
 

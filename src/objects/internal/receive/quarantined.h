@@ -1,4 +1,4 @@
-// The two kinds of quarantined packs: SmallPack holds objects in memory, IndexedPack a pack in a
+// There are two kinds of quarantined packs: SmallPack holds objects in memory, and IndexedPack holds a pack in a
 // directory.
 #pragma once
 
@@ -12,7 +12,7 @@
 
 namespace quorate::objects::internal {
 
-// A small pack. Nothing of it is on disk before it is installed.
+// SmallPack writes nothing to the disk before it is installed.
 class SmallPack final : public QuarantinedPack {
  public:
   SmallPack(PackRecord record, std::shared_ptr<const SmallPackObjects> small)
@@ -31,8 +31,8 @@ class SmallPack final : public QuarantinedPack {
   const std::shared_ptr<const SmallPackObjects> small_;
 };
 
-// A middle or large pack in incoming/. Persist() moves a large one to staged/ and syncs it, so that
-// it survives a crash. A middle one stays, because its log entry contains it.
+// IndexedPack is a middle or large pack in incoming/. Persist() moves a large one to staged/ and syncs it, so that it
+// survives a crash. A middle one stays in incoming/, because its log entry contains it.
 class IndexedPack final : public QuarantinedPack {
  public:
   IndexedPack(StoreContext& context, PackRecord record, std::shared_ptr<IndexPack> quarantine)

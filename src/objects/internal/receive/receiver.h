@@ -1,5 +1,5 @@
-// Receiver: receives and checks the pack of one push. A small pack stays in memory. Any other pack
-// goes to a quarantine directory: in process if it fits into memory, or else through `git index-pack`.
+// Receiver receives and checks the pack of one push. A small pack stays in memory. Any other pack goes to a quarantine
+// directory: in process if it fits into memory, or else through `git index-pack`.
 //
 // Used by one thread at a time; calls block. After a crash the next start empties the quarantines.
 #pragma once
@@ -26,7 +26,7 @@ class Receiver final : public PackReceiver {
   Receiver(StoreContext& context, const git::FsckLevels& levels, std::stop_token cancelled)
       : context_(context), levels_(levels), cancelled_(std::move(cancelled)) {}
 
-  // Before the first Write(). See NewReceiverOfAccepted().
+  // Lifts the size limits of a push, for NewReceiverOfAccepted(). Call it before the first Write().
   void LiftLimits() { checks_ = IndexPack::Checks::kAnySize; }
 
   void BuildOn(FindPending find) override { pending_ = std::move(find); }
@@ -74,15 +74,16 @@ class Receiver final : public PackReceiver {
   const git::FsckLevels levels_;
   const std::stop_token cancelled_;
   IndexPack::Checks checks_ = IndexPack::Checks::kStrict;
-  FindPending pending_;  // Empty without BuildOn().
+  FindPending pending_;  // The function is empty unless BuildOn() was called.
   std::uint64_t received_ = 0;
   std::optional<Error> failed_;  // The first error; later calls return it again.
   bool header_checked_ = false;
-  std::uint32_t objects_ = 0;                      // The number in the header of the pack.
-  std::string buffer_;                             // The pack, until it is in a quarantine.
-  std::shared_ptr<IndexPack> indexing_;            // Null while the pack is in memory.
+  std::uint32_t objects_ = 0;            // The object count in the header of the pack.
+  std::string buffer_;                   // The pack, until it is in a quarantine.
+  std::shared_ptr<IndexPack> indexing_;  // The quarantine, or null while the pack is in memory.
   std::shared_ptr<const SmallPackObjects> small_;  // Set by FinishSmall().
-  std::unique_ptr<IndexPack> copy_;                // Of a pack in memory; for DirectoryForGit().
+  // DirectoryForGit() writes this copy of a pack that is in memory.
+  std::unique_ptr<IndexPack> copy_;
   std::function<void(std::string_view)> on_progress_;
   WarningLines warnings_;
   PeeledTags peeled_;

@@ -1,4 +1,4 @@
-// Accepts packs that have an object twice.
+// IndexWithoutRepeats() lets the store accept packs that have an object twice.
 //
 // Git servers accept such packs, but `git index-pack --strict` refuses them after all other checks.
 // This function writes the pack again with each object once, and checks the result.

@@ -1,4 +1,5 @@
-// Packs that lie beside the log, as other nodes copy them.
+// These functions keep, read and copy side packs: the large packs that are stored beside the log, and that other nodes
+// copy.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +18,8 @@ struct StoreContext;
 Status PlaceStaged(StoreContext& context, const Sha256Digest& digest, const std::string& pack,
                    const std::string& index);
 
-// As the calls of ObjectStore, for packs of objects. CopySidePack() does not look whether the pack is here.
+// These functions implement the ObjectStore methods for packs of objects, as opposed to LFS files. CopySidePack() does
+// not check whether the store already has the pack.
 bool KeepSidePack(StoreContext& context, const NamedPack& pack);
 Result<std::string> ReadSidePack(const StoreContext& context, const Sha256Digest& digest,
                                  PackPart part, std::uint64_t offset, std::size_t size_max);

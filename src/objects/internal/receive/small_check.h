@@ -1,4 +1,4 @@
-// Checks a pack that is small enough to be unpacked in memory.
+// CheckSmallPack() checks a pack that is small enough to be unpacked in memory.
 #pragma once
 
 #include <functional>
@@ -18,12 +18,12 @@ struct SmallPackObjects {
   std::vector<git::UnpackedObject> objects;
   std::vector<git::SpecialFile> special_files;  // Git must check their content; see CheckedObject.
   std::vector<std::string> warnings;            // See CheckedObject.
-  std::vector<git::ObjectId> bases;             // Of its deltas, in the store.
+  std::vector<git::ObjectId> bases;  // The objects of the store on which the pack's deltas build.
 };
 
 // Returns a function that finds delta bases in the store.
 git::FindBase StoreBases(ObjectReader& reader);
-// The same for a pack that the log has: also those that were dropped since.
+// Works like StoreBases(), but also finds bases that were dropped since. Use it for a pack from the log.
 git::FindBase BasesForRedo(ObjectReader& reader);
 
 // Unpacks and checks a pack. Each object must be well-formed according to `levels`. Each object
@@ -35,7 +35,7 @@ Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const git::FsckLe
                                         const PackReceiver::FindPending& pending,
                                         std::vector<git::UnpackedObject>* bases = nullptr);
 
-// Whether Git has accepted all these files under these names and levels, in any store of the node.
+// Returns whether Git has accepted all these files under these names and fsck levels, in any store of the node.
 bool IsApproved(ObjectCache& cache, const std::vector<git::SpecialFile>& files,
                 const git::FsckLevels& levels);
 void Approve(ObjectCache& cache, const std::vector<git::SpecialFile>& files,

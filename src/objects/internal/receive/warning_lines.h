@@ -1,4 +1,4 @@
-// Warnings for the person who pushes: the first ones, and how many more there were.
+// WarningLines collects warnings for the user who pushes. It keeps the first lines, and counts the rest.
 #pragma once
 
 #include <cstddef>
@@ -9,7 +9,7 @@ namespace quorate::objects::internal {
 
 class WarningLines {
  public:
-  // A line without its end.
+  // Adds a line, which has no trailing newline.
   void Add(std::string_view line) {
     constexpr std::size_t kLinesMax = 50;
     count_ += 1;

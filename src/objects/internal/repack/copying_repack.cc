@@ -15,7 +15,7 @@
 namespace quorate::objects::internal {
 namespace {
 
-// Also has the objects that were removed: a join keeps their bytes, and only an erasure leaves them out.
+// Also has the objects that were removed: a repack keeps their bytes, and only an erasure leaves them out.
 class AllPacked final : public FetchSource {
  public:
   explicit AllPacked(StoreContext& context) : context_(context) {}
@@ -52,7 +52,7 @@ std::vector<RepackNode> NodesOf(const RepackEntries& entries) {
   return nodes;
 }
 
-// Nothing: it would have to unpack a huge object.
+// Returns nullopt if the repack would have to unpack a huge object.
 Result<std::optional<PackPlan>> PlanRepack(FetchSource& source, RepackEntries& entries) {
   PackPlan plan;
   plan.steps = OrderRepack(NodesOf(entries));

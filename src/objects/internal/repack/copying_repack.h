@@ -1,7 +1,8 @@
-// Joins packs without a process, by copying their entries with the PackStream of fetches (decision 0078).
+// RepackByCopying() merges packs without a process, by copying their entries with the PackStream of fetches (decision
+// 0078).
 //
-// Each copied entry is compared with the CRC-32 in its index, and each object that is compressed again with its name.
-// It writes only two scratch files, and syncs nothing. Blocks.
+// It compares each copied entry with the CRC-32 in its index, and checks the hash of each object that it compresses
+// again. It writes only two scratch files, and syncs nothing. It blocks.
 #pragma once
 
 #include <optional>
@@ -16,9 +17,11 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
-// Writes SCRATCH-CHECKSUM.pack and .idx, and returns the checksum in hexadecimal. Returns nothing if the join would need
-// too much memory, so that Git must do it. REQUIRES: the checksums of the indexes were verified.
-// kCorruption, which it reports; kCancelled; kResourceExhausted: the disk has no room.
+// Writes SCRATCH-CHECKSUM.pack and .idx, and returns the checksum in hexadecimal. Returns nullopt if the repack would
+// need too much memory, so that Git must do it. REQUIRES: the checksums of the indexes were verified.
+//   kCorruption          a pack is damaged, which the function also reports to the DamageWatch
+//   kCancelled           `request.cancelled` was requested
+//   kResourceExhausted   the disk has no room
 Result<std::optional<std::string>> RepackByCopying(StoreContext& context,
                                                    std::vector<PackFile> packs,
                                                    const RepackRequest& request,

@@ -1,4 +1,4 @@
-// The join without a process, through ObjectStore::Repack(). Git judges each result.
+// Tests of the repack without a process, through ObjectStore::Repack(). Git judges each result.
 #include "objects/internal/repack/copying_repack.h"
 
 #include <gtest/gtest.h>
@@ -60,7 +60,7 @@ class CopyingRepackTest : public ObjectStoreFixture {
     blobs_.push_back(blob);
     return blob;
   }
-  // Later joins leave that pack alone.
+  // Later repacks leave that pack alone.
   git::ObjectId PushIntoOldPack(const std::string& text, bool is_thin = false) {
     const git::ObjectId blob = Push(text, is_thin);
     Install(Large(50, 20'000));
@@ -204,7 +204,7 @@ TEST_P(CopyingRepackTest, ARemovedVersionDoesNotReturnAsABase) {
   newest_ = newest_.Next();
   ASSERT_TRUE(store_->Drop(newest_, secret.raw()));
 
-  // The erasure waits for the log, but packs are joined meanwhile.
+  // The erasure waits for the log, but packs are merged meanwhile.
   EXPECT_EQ(store_->Repack({.durable = before_drop}).value().objects, 3U);
   EXPECT_EQ(store_->NewQuerySource()->FindHead(kept).value().value().deltas, 0U);
   ASSERT_TRUE(store_->Repack({.durable = newest_}));

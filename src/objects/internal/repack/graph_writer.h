@@ -20,16 +20,16 @@ class GraphWriter {
   explicit GraphWriter(StoreContext& context, std::uint32_t filters_per_slice = 20'000)
       : context_(context), filters_per_slice_(filters_per_slice) {}
 
-  // Whether a repack would write a missing graph or missing filters.
+  // Returns whether a repack would write a missing graph or missing filters.
   bool IsIncomplete();
 
-  // The next Update() writes, however few commits are new.
+  // Makes the next Update() write the graph, however few commits are new.
   void MarkDue() { is_due_ = true; }
-  // Adds the new commits, if they are enough. With `without_dropped`, the graph keeps only the commits that the tips
-  // reach. Call it before dropped objects lose their packs.
+  // Adds the new commits to the graph, if there are enough of them. With `without_dropped`, the graph keeps only the
+  // commits that the tips reach. Call it before the packs of dropped objects are removed.
   Status Update(const RepackRequest& request, bool without_dropped);
-  // Computes the filters that are still missing. If Git could not compute one, here or in Update(), it fails once.
-  // The store then gets no new filters until it is opened again.
+  // Computes the filters that are still missing. If Git could not compute one, here or in Update(), this call fails
+  // once. The store then gets no new filters until it is opened again.
   Status CompleteFilters(const RepackRequest& request);
 
  private:
@@ -42,7 +42,7 @@ class GraphWriter {
   std::uint32_t filters_per_slice_;
   bool is_due_ = false;
   bool computes_filters_ = true;
-  std::optional<Error> unreported_;     // Why `computes_filters_` became false.
+  std::optional<Error> unreported_;     // The error that turned computes_filters_ off.
   std::atomic<bool> is_stuck_ = false;  // The last repack could not complete the graph.
 };
 

@@ -60,7 +60,7 @@ std::uint64_t CountWholeBytes(const std::vector<LaidEntry>& entries, std::uint64
   return sum;
 }
 
-// Returns 0 for a damaged delta, which the join reports.
+// Returns 0 for a damaged delta, which the repack reports.
 std::uint64_t SizeAfterDelta(std::string_view stream) {
   const Result<std::string> head = git::InflateHead(stream, git::kDeltaHeadBytesMax);
   const Result<std::uint64_t> size = git::DeltaTargetSize(head ? *head : "");

@@ -16,7 +16,7 @@
 namespace quorate::objects::internal {
 namespace {
 
-// Reads one pack of a join.
+// Reads one pack of a repack.
 class RepackSourceReader {
  public:
   RepackSourceReader(StoreContext& context, const git::PackIndex& index, std::string_view pack)
@@ -80,7 +80,7 @@ Result<git::ObjectType> RepackSourceReader::TypeAt(std::uint32_t position) {
   return *types_[position];
 }
 
-// The name of a joint pack has its checksum, and that of a pushed one has its digest.
+// The name of a repacked pack has its checksum, and that of a pushed one has its digest.
 RepackEntries::Search SearchOfPack(const PackFile& pack, const git::PackIndex& index) {
   // Most objects of a larger pack have their former versions beside them.
   constexpr std::uint64_t kPushObjectsMax = 10'000;

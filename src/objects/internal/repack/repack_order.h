@@ -1,4 +1,4 @@
-// Chooses the order of the entries of a joint pack, and which deltas they keep. Pure.
+// OrderRepack() chooses the order of the entries of a repacked pack, and which deltas they keep. It does no I/O.
 //
 // Each pack alone has no cycle of deltas and perhaps only short chains, but the deltas of several packs may form both.
 #pragma once
@@ -12,12 +12,12 @@
 
 namespace quorate::objects::internal {
 
-inline constexpr std::uint32_t kRepackDepthMax = 50;  // As in Git.
+inline constexpr std::uint32_t kRepackDepthMax = 50;  // Git has the same limit on delta chains.
 
 struct RepackNode {
   git::ObjectType type = git::ObjectType::kBlob;
-  Item base = BitmapIndex::kWhole;  // Of its delta.
-  bool has_whole = false;           // It can do without that delta at no cost.
+  Item base = BitmapIndex::kWhole;  // The base of the node's delta, or kWhole.
+  bool has_whole = false;  // A whole form exists too, so giving up the delta costs no compression.
 };
 
 // Returns one step for each node. A base precedes its deltas, and no chain has more than kRepackDepthMax deltas.

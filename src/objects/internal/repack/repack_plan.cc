@@ -66,7 +66,7 @@ bool DoesIndexPay(const std::vector<PackFile>& packs, const MultiPackIndex& inde
           2 * clones * lag.outside >= lag.objects);
 }
 
-// A join saves look-ups, and bytes: a pack may consist of whole versions, and of the bases that completed it.
+// A repack saves look-ups, and bytes: a pack may consist of whole versions, and of the bases that completed it.
 bool IsRepackDue(const std::vector<PackFile>& chosen, const std::vector<PackFile>& all) {
   constexpr std::size_t kEnoughPacks = 8;
   constexpr std::uint64_t kStoreShare = 16;
@@ -81,7 +81,7 @@ bool IsRepackDue(const std::vector<PackFile>& chosen, const std::vector<PackFile
 std::vector<PackFile> WithoutShared(std::vector<PackFile> packs) {
   // An origin that is forked after each push shares all its packs, and must not collect them without end.
   constexpr std::ptrdiff_t kSharedPacksMax = 24;
-  // No index may name a pack from small pushes, so those are always joined.
+  // No index may name a pack from small pushes, so those are always repacked.
   const auto shared = std::stable_partition(packs.begin(), packs.end(), [](const PackFile& pack) {
     return !pack.is_shared || pack.bytes < kSharedBytesMin || IsFromSmallPushes(pack);
   });
@@ -109,7 +109,7 @@ std::vector<PackFile> ChooseRepack(std::vector<PackFile> packs) {
     return std::pair(!IsFromSmallPushes(a), WeightOf(a)) <
            std::pair(!IsFromSmallPushes(b), WeightOf(b));
   });
-  // All up to `count` are joined: those from small pushes, and those that break the series.
+  // The first `count` packs are merged: those from small pushes, and those that break the series.
   std::size_t count = 0;
   for (std::size_t i = 0; i < packs.size(); ++i) {
     if (IsFromSmallPushes(packs[i]) ||

@@ -161,7 +161,7 @@ Status VersionDeltas::TryDelta(Item item, const git::ObjectId& base) {
     return Ok();
   }
   if (!entries_.items.Find(base)) {
-    // If a fork shares the other pack, no later join drops this copy.
+    // If a fork shares the other pack, no later repack drops this copy.
     constexpr std::uint64_t kSlackBytes = 128;
     PackedForm copy = QUORATE_TRY(CopyWhole(base));
     if (copy.stream.size() + delta->stream.size() > whole_bytes * 3 / 2 + kSlackBytes) {
@@ -176,7 +176,7 @@ Status VersionDeltas::TryDelta(Item item, const git::ObjectId& base) {
   return Ok();
 }
 
-// The join does not watch the pages of other packs, so the bytes are checked after they have left the file.
+// The repack does not watch the pages of other packs, so the bytes are checked after they have left the file.
 Result<PackedForm> VersionDeltas::CopyWhole(const git::ObjectId& id) {
   const std::optional<PackedForm> stored = QUORATE_TRY(source_.FindForm(id));
   if (!stored || stored->base) {
@@ -200,7 +200,7 @@ Status AddVersionDeltas(StoreContext& context, FetchSource& source, RepackEntrie
   for (Item item = 0; item < entries.items.size(); ++item) {
     if (entries.items.TypeOf(item) == git::ObjectType::kCommit &&
         entries.SearchOf(item) != RepackEntries::Search::kDone) {
-      // Damage in another pack must not keep these from being joined.
+      // Damage in another pack must not keep these from being repacked.
       Status added = context.damage.Reported(deltas.AddOfCommit(item, cancelled));
       if (!added && added.error().code() != Code::kCorruption) {
         return added;

@@ -1,7 +1,9 @@
-// Gives the whole trees and files of a join a delta on their former or next versions (decision 0078).
+// AddVersionDeltas() turns the whole trees and blobs of a repack into deltas on their former or next versions (decision
+// 0078).
 //
-// It looks only at packs that have not been joined yet, so a pair of versions gets one attempt in its life. A former version that
-// the join lacks is added to it, as to a thin pack. A later join drops that second copy.
+// It looks only at packs that have not been repacked yet, so each pair of versions gets only one attempt. If the
+// repacked packs lack a former version, it adds that version, as when a thin pack is completed. A later repack drops
+// that second copy.
 #pragma once
 
 #include <stop_token>
@@ -12,7 +14,8 @@
 
 namespace quorate::objects::internal {
 
-// `source` has all packs of the store. It reports damage, and goes on without that delta. Blocks. kCancelled.
+// `source` must have all packs of the store. The function reports damage, and continues without the affected delta. It
+// blocks, and fails with kCancelled after a stop request.
 Status AddVersionDeltas(StoreContext& context, FetchSource& source, RepackEntries& entries,
                         const std::stop_token& cancelled);
 

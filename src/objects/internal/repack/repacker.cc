@@ -198,7 +198,7 @@ Result<std::vector<PackFile>> Repacker::FindRedundant(const std::vector<PackFile
   return redundant;
 }
 
-// Joins some of the removable `packs`, and leaves there those that it has replaced. Returns the name of the joint pack.
+// Merges some of the removable `packs`, and leaves there those that it has replaced. Returns the name of the repacked pack.
 Result<std::string> Repacker::RepackChosen(const std::vector<PackFile>& with_dropped,
                                            const RepackRequest& request,
                                            std::vector<PackFile>& packs, RepackReport& report) {
@@ -206,7 +206,7 @@ Result<std::string> Repacker::RepackChosen(const std::vector<PackFile>& with_dro
   if (!request.everything) {
     const std::vector<PackFile> all = QUORATE_TRY(List());
     packs = without_dropped ? with_dropped : ChoosePacks(all, packs, request.is_thrifty);
-    // The erasure waits for the log. A join that failed for space would put off the next run.
+    // The erasure waits for the log. A repack that failed for space would put off the next run.
     if (!without_dropped && CountBytes(packs) > request.bytes_max && AwaitsErasure()) {
       packs.clear();
     }

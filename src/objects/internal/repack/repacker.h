@@ -1,10 +1,9 @@
-// Repacker: joins packs, so that a store of any number of pushes has few, and keeps Git's indexes over
-// them: multi-pack index, reachability bitmap, commit-graph.
+// Repacker merges packs, so that a store has few of them after any number of pushes. It also maintains Git's indexes
+// over the packs: the multi-pack index, the reachability bitmap and the commit-graph.
 //
-// It changes where objects are, never which objects exist: only those that an entry of the log has dropped lose their
-// bytes (repacker_dropped.cc). It removes old files only after a check that a synced pack
-// has each of their objects. A crash at any point
-// leaves an object in two places at worst.
+// A repack changes where objects are, never which objects exist. It erases the bytes only of objects that a log entry
+// has dropped (repacker_dropped.cc). It removes old files only after checking that a synced pack has each of their
+// objects. A crash at any point leaves an object in two places at worst.
 //
 // Run() is for one thread at a time and blocks, for minutes with a large store.
 #pragma once
@@ -38,12 +37,12 @@ class Repacker {
   Result<RepackNeed> Need();
   Result<RepackReport> Run(const RepackRequest& request);
 
-  // Of a run that was killed.
+  // Removes the temporary files of a run that was killed.
   Status RemoveLeftovers();
 
   Result<StoreFigures> Measure();
   Result<std::uint64_t> MeasureLiveBytes();
-  // Whether a pack that is shared, or one that is not, has any of these raw names, which are in order.
+  // Returns whether a shared pack, or an unshared one if `shared` is false, has any of the sorted raw ids `names`.
   Result<bool> HasAnyOf(const std::string& names, bool shared);
 
  private:
@@ -105,12 +104,14 @@ class Repacker {
 
   StoreContext& context_;
   GraphWriter graph_{context_};
-  std::atomic<std::uint64_t> reviewed_objects_ = 0;  // In all packs, after the last run.
-  mutable Mutex mutex_;                              // Guards what follows.
-  bool only_damaged_loose_ QUORATE_GUARDED_BY(mutex_) =
-      false;                              // No loose object is left that can be read.
-  Lsn swept_ QUORATE_GUARDED_BY(mutex_);  // What entries up to here have dropped was looked for.
-  // The packs that kept dropped objects then, because they were shared.
+  // The number of objects in all packs after the last run.
+  std::atomic<std::uint64_t> reviewed_objects_ = 0;
+  mutable Mutex mutex_;  // Guards what follows.
+  // True if all remaining loose objects are unreadable.
+  bool only_damaged_loose_ QUORATE_GUARDED_BY(mutex_) = false;
+  // A run has searched the packs for the objects that the log entries up to this one have dropped.
+  Lsn swept_ QUORATE_GUARDED_BY(mutex_);
+  // The packs in which that run left dropped objects, because they were shared.
   std::set<std::string> spared_ QUORATE_GUARDED_BY(mutex_);
   // RepackRequest::lost_by_relatives of the last run.
   std::set<std::string> lost_by_relatives_ QUORATE_GUARDED_BY(mutex_);

@@ -1,6 +1,6 @@
 // How the stores of a family erase a purged object from a pack that they share, and share the result again.
 //
-// The first store writes the pack anew, alone: joined with other packs, it would have objects that a relative lacks. Each
+// The first store writes the pack anew, alone: merged with other packs, it would have objects that a relative lacks. Each
 // later store links that file, and writes only the objects that it lacks.
 #include <fmt/format.h>
 
@@ -37,7 +37,7 @@ Result<std::vector<PackFile>> Repacker::ReplaceInFamily(const std::vector<PackFi
     const std::string index = QUORATE_TRY(VerifyIndexOf(pack));
     const std::string linked = QUORATE_TRY(LinkFromRelatives(index, erased, request));
     if (linked.empty() && !pack.is_shared) {
-      continue;  // It is joined with the others.
+      continue;  // The pack is repacked with the others.
     }
     const std::string names = QUORATE_TRY(ObjectNames(context_.files, format, {index}).ReadAll());
     const std::string rest = NamesNotIn(format, NamesNotIn(format, names, linked), dropped);

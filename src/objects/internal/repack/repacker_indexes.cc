@@ -49,7 +49,7 @@ Status Repacker::RenewIndexes(const std::vector<PackFile>& packs, const RepackRe
       graph_.MarkDue();
       return Ok();
     }
-    // An index of the shared packs alone fits the relatives too, and outlasts the joins of the other packs.
+    // An index of the shared packs alone fits the relatives too, and outlasts the repacks of the other packs.
     const std::vector<PackFile> shared = ChooseSharedToIndex(packs);
     if (!shared.empty() && shared.size() < packs.size() &&
         QUORATE_TRY(WriteMultiPackIndex(shared, request))) {

@@ -37,7 +37,7 @@ bool HaveDeltasOfBigFiles(const StoreContext& context, const std::vector<PackFil
   return std::ranges::any_of(packs, [&context](const PackFile& pack) {
     const Result<bool> has =
         HasDeltaOfLargeFile(context.format, context.packs() + "/" + pack.name, git::BigFileBytes());
-    return has && *has;  // The join reports a pack that cannot be read.
+    return has && *has;  // The repack reports a pack that cannot be read.
   });
 }
 
@@ -139,7 +139,7 @@ Result<std::string> Repacker::RepackWithout(const std::vector<PackFile>& packs,
   return WritePack(context_.objects(), {kListsObjects}, input, request);
 }
 
-// Nothing: new deltas do not pay.
+// Returns nullopt if new deltas save too little.
 Result<std::optional<std::string>> Repacker::RepackWithSearch(const std::vector<PackFile>& packs,
                                                               const RepackRequest& request,
                                                               RepackFor purpose) {
@@ -189,7 +189,7 @@ Result<std::string> Repacker::WritePack(const std::string& objects,
   return written.substr(0, written.find('\n'));
 }
 
-// Git joins packs in their stored order, in which small pushes alternate between the types. Returns
+// Git merges packs in their stored order, in which small pushes alternate between the types. Returns
 // the checksum of the scratch pack that remains.
 Result<std::string> Repacker::LayOut(const std::string& checksum, const RepackRequest& request) {
   const std::string path = ScratchPath("-" + checksum);

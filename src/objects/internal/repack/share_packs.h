@@ -1,4 +1,4 @@
-// Gives a new store all objects of another one on this node, without copying them.
+// SharePacks() gives a new store all objects of another store on this node, without copying them.
 #pragma once
 
 #include "base/result.h"
@@ -7,8 +7,8 @@ namespace quorate::objects::internal {
 
 struct StoreContext;
 
-// `to` has no objects. Afterwards each pack that `from` uses has a second name there, and is durable. Blocks. If the two lie in
-// different file systems, the packs are copied.
+// Hard-links each pack that `from` uses into `to`, which must have no objects, and makes the links durable. If the two
+// stores lie in different file systems, it copies the packs. Blocks.
 Status SharePacks(StoreContext& from, StoreContext& to);
 
 }  // namespace quorate::objects::internal

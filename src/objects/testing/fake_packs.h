@@ -1,8 +1,7 @@
-// Packs without Git: a PackInstaller in memory whose Crash() loses everything that no Sync()
-// covered, and quarantined packs that consist of a record only. For tests of classes that commit
-// packs.
+// FakePacks is an in-memory PackInstaller for tests of classes that commit packs. Its Crash() loses everything that no
+// Sync() covered, and its quarantined packs consist of a record only.
 //
-// For one thread. A FakePacks must outlive its packs.
+// Only one thread may use a FakePacks. It must outlive its packs.
 #pragma once
 
 #include <cstdint>
@@ -28,23 +27,23 @@ class FakePacks final : public PackInstaller {
   std::unique_ptr<QuarantinedPack> NewInline(std::string bytes);
   std::unique_ptr<QuarantinedPack> NewSideStored(std::string bytes);
 
-  // kCorruption: the inline bytes do not have the record's digest, or a side-stored pack is neither
+  // Fails with kCorruption if the inline bytes do not match the record's digest, or if a side-stored pack is neither
   // local nor persisted.
   Status Install(Lsn lsn, const PackRecord& record,
                  std::unique_ptr<QuarantinedPack> local) override;
   // Installed packs are in files at once, and never torn.
   Status BeginRedo(Lsn /*durable*/) override { return Ok(); }
   Result<Lsn> Flush() override { return flushed_; }
-  // Flush() claims to have written objects of this entry.
+  // Makes Flush() claim to have written objects of this entry.
   void SetFlushed(Lsn lsn) { flushed_ = lsn; }
-  // It has packs, and knows no objects.
+  // The fake knows packs but no objects, so these two calls do nothing.
   Status CheckOrigin(PartitionId /*partition*/, Lsn /*lsn*/) override { return Ok(); }
   Status Drop(Lsn /*lsn*/, std::string_view /*names*/) override { return Ok(); }
   void KeepFor(const NamedPack& pack) override { kept_.push_back(pack); }
-  // What KeepFor() was told.
+  // Returns the arguments of all calls of KeepFor().
   const std::vector<NamedPack>& kept() const { return kept_; }
 
-  // As ObjectStore's: persisted packs that are not named are gone for good.
+  // Removes the persisted packs that are not in `named` for good, like ObjectStore::DropStagedExcept().
   Status DropStagedExcept(const std::vector<NamedPack>& named);
 
   // Stands for a transfer from another replica: stages and syncs a large pack before the entry that
@@ -61,28 +60,28 @@ class FakePacks final : public PackInstaller {
   // stay.
   void Crash();
 
-  // The next call fails with this error, once.
+  // These functions make the next Install() or Persist() fail once with this error.
   void FailNextInstall(Error error) { install_error_ = std::move(error); }
   void FailNextPersist(Error error) { persist_error_ = std::move(error); }
-  // Those that have not happened yet will not.
+  // Cancels the injected failures that have not happened yet.
   void EndFailures() { install_error_ = persist_error_ = std::nullopt; }
   // While true, Install() fails with kResourceExhausted.
   void SetDiskFull(bool full) { full_ = full; }
-  // Called before each operation that changes the disk. The operation fails without effect unless
-  // it returns true. Null: no hook.
+  // Sets a hook that runs before each operation that changes the disk. The operation fails without effect unless the
+  // hook returns true. A null `gate` removes the hook.
   void SetGate(std::function<bool()> gate) { gate_ = std::move(gate); }
 
   bool IsInstalled(std::string_view bytes) const { return installed_.contains(Sha256(bytes)); }
   bool IsPersisted(std::string_view bytes) const { return staged_.contains(Sha256(bytes)); }
   const std::set<Sha256Digest>& installed() const { return installed_; }
-  // Persisted beside the log, and neither installed nor removed.
+  // Counts the packs that are persisted beside the log, and neither installed nor removed.
   std::size_t staged() const { return staged_.size(); }
-  // Quarantines that exist: neither installed nor destroyed.
+  // Counts the quarantines that are neither installed nor destroyed.
   int quarantined() const { return quarantined_; }
 
-  // The events in order, one a line: "persist abc", "discard abc" (a persisted one), "install abc",
-  // "install again abc", "redo abc" (without a local quarantine), "drop abc" (a quarantine that was
-  // not installed). The first 16 bytes name the pack.
+  // Returns the events in order, one in each string: "persist abc", "discard abc" (a persisted one), "install abc",
+  // "install again abc", "redo abc" (without a local quarantine), "drop abc" (a quarantine that was not installed). The
+  // first 16 bytes name the pack.
   const std::vector<std::string>& events() const { return events_; }
   std::vector<std::string> TakeEvents() { return std::exchange(events_, {}); }
 
@@ -99,9 +98,10 @@ class FakePacks final : public PackInstaller {
   std::map<Sha256Digest, std::string> labels_;  // The names of packs in the event list.
   std::set<Sha256Digest> installed_;
   std::set<Sha256Digest> durable_;  // The part of installed_ that survives.
-  std::set<Sha256Digest> staged_;   // Persisted, side-stored, not yet installed.
-  std::set<Sha256Digest> synced_;   // Ever persisted, and neither discarded nor dropped.
-  std::set<Sha256Digest> named_;    // Staged, and perhaps named by an entry.
+  std::set<Sha256Digest> staged_;   // The side packs that are persisted, but not yet installed.
+  // The packs that were ever persisted, and neither discarded nor dropped.
+  std::set<Sha256Digest> synced_;
+  std::set<Sha256Digest> named_;  // The staged packs that a log entry may name.
   std::multiset<Sha256Digest> holders_;
   std::optional<Error> install_error_;
   std::optional<Error> persist_error_;

@@ -1,4 +1,4 @@
-// Histories in memory, and a reader of answers, for the tests of FetchAnswer.
+// This file provides in-memory histories and a parser of answers, for the tests of FetchAnswer.
 #pragma once
 
 #include <algorithm>
@@ -21,10 +21,11 @@
 
 namespace quorate::objects::fetch_world {
 
-// What a directory holds: files' contents by path, "file" or "directory/file".
+// Files maps a path, such as "file" or "directory/file", to the file's content.
 using Files = std::map<std::string, std::string>;
 
-// Objects in memory: as a store, and as a pack for git to validate by.
+// Objects keeps objects in memory. It serves them as a FetchSource, and as a pack against which Git can validate
+// answers.
 class Objects {
  public:
   explicit Objects(git::ObjectFormat format = git::ObjectFormat::kSha1)
@@ -76,12 +77,12 @@ class Objects {
     return *git::ObjectId::FromHex(format_, std::string(git::HexSize(format_), '7'));
   }
 
-  int reads = 0;  // By all sources.
+  int reads = 0;  // Counts the reads of all sources.
   std::unique_ptr<FetchSource> NewSource() {
     return std::make_unique<MemorySource>(objects_, reads);
   }
 
-  // These and everything that they reach, except through the parents of `shallow` commits.
+  // Returns the objects `open` and all that they reach, except through the parents of `shallow` commits.
   std::set<git::ObjectId> Closure(std::vector<git::ObjectId> open,
                                   const std::set<git::ObjectId>& shallow = {}) const {
     std::set<git::ObjectId> closure;
@@ -126,19 +127,20 @@ inline std::set<git::ObjectId> Without(const std::set<git::ObjectId>& all,
   return rest;
 }
 
-// A random history of commits that change some files of their first parent's, and of merges that
-// take each file from either.
+// History is a random history. Its commits change some files of their first parent, and its merges take each file from
+// either parent.
 struct History {
   struct Shape {
     bool merges = true;
     bool deletes = true;
-    bool skewed = false;  // Dates are arbitrary; else some are equal, but none runs back.
+    // If true, commit dates are arbitrary. Otherwise some are equal, but none decreases.
+    bool skewed = false;
   };
 
   History(Objects& objects, std::mt19937& random, Shape shape, std::size_t count) {
     const auto below = [&random](std::size_t n) { return static_cast<std::size_t>(random() % n); };
     const auto new_content = [&] {
-      // Long enough for deltas to pay.
+      // The content is long enough that deltas save space.
       std::string content = "content " + std::to_string(unique++) + "\n";
       for (int line = 0; line < 40; ++line) {
         content += "line " + std::to_string(line * line) + "\n";
@@ -218,7 +220,7 @@ struct Answer {
   std::set<git::ObjectId> sent;
 };
 
-// Deltas may build on objects that `find_base` returns.
+// Parses the answer to a fetch. Deltas may build on objects that `find_base` returns.
 inline Answer Parse(std::string_view body, git::ObjectFormat format = git::ObjectFormat::kSha1,
                     const git::FindBase& find_base = nullptr) {
   Answer answer;

@@ -1,4 +1,4 @@
-// A FetchSource over objects in memory, without packs or a commit-graph.
+// MemorySource is a FetchSource over objects in memory, without packs or a commit-graph.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace quorate::objects {
 
 class MemorySource final : public FetchSource {
  public:
-  // Both outlive it. `reads` counts the objects whose content was read.
+  // `objects` and `reads` must outlive the source. `reads` counts the objects whose content was read.
   MemorySource(const std::map<git::ObjectId, git::Object>& objects, int& reads)
       : objects_(objects), reads_(reads) {}
 

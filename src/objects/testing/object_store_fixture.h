@@ -1,4 +1,4 @@
-// An object store on a real disk for its tests. The parameter is the repository's object format.
+// ObjectStoreFixture gives tests an object store on a real disk. The test parameter is the repository's object format.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -42,9 +42,9 @@ class ObjectStoreFixture : public ::testing::TestWithParam<git::ObjectFormat> {
 
   std::string root() const { return directory_.path() + "/1"; }
 
-  // As a node closes and opens it.
+  // Closes and opens the store, as a node does.
   void Reopen() {
-    receiver_.reset();  // It uses the store.
+    receiver_.reset();  // The receiver uses the store.
     if (store_ != nullptr) {
       EXPECT_TRUE(store_->Flush());
     }
@@ -69,7 +69,7 @@ class ObjectStoreFixture : public ::testing::TestWithParam<git::ObjectFormat> {
     receiver_.reset();
     return message;
   }
-  // The next entry of the log has this pack.
+  // Installs the pack as the next entry of the log.
   Status Install(const PackRecord& record, std::unique_ptr<QuarantinedPack> local) {
     newest_ = newest_.Next();
     return store_->Install(newest_, record, std::move(local));
@@ -85,7 +85,7 @@ class ObjectStoreFixture : public ::testing::TestWithParam<git::ObjectFormat> {
   }
 
   bool Has(const git::ObjectId& id) { return store_->Contains(id).value(); }
-  // Regular files below the root, but for our children's repository.
+  // Lists the regular files below the root, except those of the empty repository in which `git` processes run.
   std::vector<std::string> Files() const {
     std::vector<std::string> names;
     if (!std::filesystem::exists(root())) {
@@ -111,7 +111,7 @@ class ObjectStoreFixture : public ::testing::TestWithParam<git::ObjectFormat> {
         std::ranges::count_if(names, [](const std::string& n) { return n.ends_with(".pack"); }));
   }
 
-  // Git finds everything that `tips` reach, and nothing amiss.
+  // Expects that `git fsck` finds all objects that `tips` reach, and no error.
   void ExpectSound(const std::vector<git::ObjectId>& tips) {
     const Result<ObjectStore::GitHold> hold = store_->PrepareForGit();
     ASSERT_TRUE(hold) << hold.error().ToString();
@@ -127,7 +127,7 @@ class ObjectStoreFixture : public ::testing::TestWithParam<git::ObjectFormat> {
   git::SmallPush Small(std::string_view text, const std::vector<git::ObjectId>& parents = {}) {
     return git::MakeSmallPush(GetParam(), text, parents);
   }
-  // A commit of one tree of `files` blobs, `file_bytes` each, that do not compress.
+  // Returns a pack with one commit, whose tree has `files` incompressible blobs of about `file_bytes` each.
   std::string Large(int files, std::size_t file_bytes, git::ObjectId* commit = nullptr) {
     git::PackBuilder builder(GetParam());
     std::vector<git::TreeItem> items;
@@ -152,7 +152,7 @@ class ObjectStoreFixture : public ::testing::TestWithParam<git::ObjectFormat> {
   ObjectStoreOptions options_;
   StoreOwner owner_;
   std::unique_ptr<ObjectStore> store_;
-  Lsn newest_;  // Entry that was installed.
+  Lsn newest_;  // The newest log entry that was installed.
   std::unique_ptr<PackReceiver> receiver_;
 };
 

@@ -1,4 +1,5 @@
-// Entries of packs whose numbers have needless bytes. No Git writes them, but `git index-pack` accepts them.
+// These functions build pack entries whose numbers have needless bytes. Git never writes such entries, but `git
+// index-pack` accepts them.
 #pragma once
 
 #include <cstddef>

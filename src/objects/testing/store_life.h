@@ -1,8 +1,8 @@
-// StoreLife: an object store whose process ends at any call to the file system and whose machine
-// loses power, with the log that such a store is filled from.
+// StoreLife simulates an object store whose process can end at any call to the file system, and whose machine can lose
+// power. It also keeps the log that fills the store.
 //
-// The log is always durable. After each start the store is told what txn/internal/apply/recovery.h tells
-// it. For tests of git alone, in one thread.
+// The log is always durable. After each start, StoreLife makes the same calls to the store as
+// txn/internal/apply/recovery.h. It tests this module alone, in one thread.
 #pragma once
 
 #include <cstddef>
@@ -21,11 +21,12 @@
 
 namespace quorate::objects {
 
-// A pack as clients send it.
+// SentPack is a pack as a client sends it.
 struct SentPack {
   std::string bytes;
-  git::ObjectId tip;                     // A commit in it.
-  std::vector<git::ObjectId> objects{};  // All that is in it, or nothing where no test asks.
+  git::ObjectId tip;  // A commit in the pack.
+  // All objects of the pack. The list is empty if no test needs it.
+  std::vector<git::ObjectId> objects{};
 };
 
 class StoreLife {
@@ -34,44 +35,45 @@ class StoreLife {
     files_.EndAt(0);
   }
 
-  // Each returns false if the process has ended.
+  // Each of the following steps returns false if the process has ended.
 
-  // A start: what was applied and is not known to be durable is installed again.
+  // Starts the store, and installs again the applied entries that are not known to be durable.
   bool Open();
-  // A pack arrives and is checked.
+  // Receives and checks a pack.
   bool Receive(const SentPack& sent);
   bool Persist() { return packs_.back()->Persist().has_value(); }
-  // An entry names the pack that arrived last.
+  // Appends a log entry that names the pack that arrived last.
   bool Append(const SentPack& sent);
   bool Discard() { return packs_.back()->Discard().has_value(); }
   // Applies the next entry, with the local copy of its pack if there is one.
   bool Apply();
   // Applies what the log has beyond the applied entries.
   bool ApplyAll();
-  // All that a push does.
+  // Runs all steps of a push.
   bool Commit(const SentPack& sent) {
     return Receive(sent) && Persist() && Append(sent) && Apply();
   }
   bool Sync();
-  // A git process begins to read the store. It ends at EndRead(), or with the process of the store.
+  // Begins a simulated `git` process that reads the store. It ends at EndRead(), or with the process of the store.
   bool BeginRead();
-  // The oldest reader ends. All files were there until now that it may have opened.
+  // Ends the oldest reader, and checks that all files that it may have opened still exist.
   void EndRead();
-  // Joins packs, as the node does now and then after a sync.
+  // Repacks the store, as the node does now and then after a sync.
   bool Repack(bool everything);
 
   env::PowerCutFiles& files() { return files_; }
-  // An entry names a pack with this tip.
+  // Returns whether a log entry names a pack with the tip of `sent`.
   bool IsLogged(const SentPack& sent) const;
-  // Why the last pack could not be received or installed.
+  // Returns the reason why the last pack could not be received or installed.
   const std::string& error() const { return error_; }
 
   void CutPower(std::size_t names_kept, env::PowerCutFiles::Bytes unsynced_bytes);
 
-  // Starts again and applies all entries. Then each pack of `all` that the log names is there
-  // whole, and neither a part of another one nor a temporary file is.
+  // Starts the store again and applies all entries. Then checks that each pack of `all` that the log names is complete,
+  // and that the store has neither a part of another pack nor a temporary file.
   void CheckIntact(const std::vector<SentPack>& all);
-  // Also compares all objects with those of a store that never met a crash, and asks git.
+  // Works like CheckIntact(), and also compares all objects with those of a store that never crashed, and has Git check
+  // them.
   void CheckExactly(const std::vector<SentPack>& all);
 
  private:
@@ -101,12 +103,13 @@ class StoreLife {
 
   std::unique_ptr<ObjectStore> store_;
   std::deque<Reader> readers_;
-  std::vector<std::unique_ptr<QuarantinedPack>> packs_;  // They arrived, and are not applied.
+  // The packs that have arrived and are not applied.
+  std::vector<std::unique_ptr<QuarantinedPack>> packs_;
   std::vector<Entry> log_;
-  std::size_t applied_ = 0;  // Entries.
-  std::size_t durable_ = 0;  // Entries that the store need not be told again.
+  std::size_t applied_ = 0;  // The number of applied entries.
+  std::size_t durable_ = 0;  // The number of entries that a start need not install again.
   Inventory saved_;
-  Inventory synced_;  // The oldest one that a power cut may leave.
+  Inventory synced_;  // The oldest inventory that a power cut may leave.
   std::string error_;
 };
 

@@ -1,7 +1,8 @@
-// What a caller asks of ObjectStore::CheckConnectivity().
+// This file defines the request of ObjectStore::CheckConnectivity().
 //
-// The check is the second witness before objects, LFS files or replicas are removed, so it shares nothing with the first:
-// it runs in process, uses no derived index, and verifies the hash of each commit, tag and tree that it follows.
+// Before objects, LFS files or replicas are removed, this check confirms independently that the removal is safe. It is
+// the "second witness", so it shares nothing with the code that planned the removal: it runs in process, uses no
+// derived index, and verifies the hash of each commit, tag and tree that it follows.
 #pragma once
 
 #include <functional>
@@ -16,22 +17,23 @@
 
 namespace quorate::objects {
 
-// What an entry of the log is about to remove.
+// Removal lists the objects and LFS files that a log entry is about to remove.
 struct Removal {
-  std::string objects{};  // Raw names, in order.
+  std::string objects{};  // The raw object ids, sorted and concatenated.
   std::set<Sha256Digest> lfs_files{};
 };
 
 struct ConnectivityRequest {
   std::vector<git::ObjectId> references{};
-  std::vector<git::ObjectId>
-      tips{};   // Like `references`, but those that do not exist are left out.
-  Lsn as_of{};  // The entry at which the caller read both.
+  // The check starts at these objects as well as at `references`, but skips tips that do not exist.
+  std::vector<git::ObjectId> tips{};
+  Lsn as_of{};  // The log entry at which the caller read `references` and `tips`.
   Removal removal{};
-  // Whether an earlier check has shown that the store has all that this object reaches. May be null.
+  // Returns whether an earlier check has shown that the store has every object that the given one reaches. May be null.
   std::function<bool(const git::ObjectId&)> is_complete{};
   std::function<bool()> cancelled{};  // May be null.
-  // With it, the check of a removal skips what that of an earlier fork of the same origin has read.
+  // If `fork` is set, the check of a removal skips the objects that the check of an earlier fork of the same origin has
+  // read.
   ForkStart fork{};
 };
 

@@ -1,4 +1,5 @@
-// DraftObjects: the objects of a repository, and on top of them those that one request makes.
+// DraftObjects is a QuerySource that overlays the objects of a repository with the new objects that one request
+// creates.
 //
 // New objects stay in memory. When they grow large or a `git` process starts, they move to a scratch folder, which is
 // also the only place where that process writes. Nothing is synced, and nothing reaches the store.
@@ -19,10 +20,10 @@
 
 namespace quorate::objects {
 
-// Used by one thread at a time; calls may block. Destroying it removes the folder.
+// One thread at a time may use a DraftObjects, and calls may block. The destructor removes the scratch folder.
 class DraftObjects final : public QuerySource {
  public:
-  // `store` and `files` outlive it. No other object uses the absolute path `scratch`.
+  // `store` and `files` must outlive the DraftObjects. `scratch` is an absolute path that no other instance uses.
   DraftObjects(git::ObjectFormat format, QuerySource& store, env::FileSystem& files,
                std::string scratch)
       : format_(format),
@@ -35,13 +36,15 @@ class DraftObjects final : public QuerySource {
   DraftObjects(const DraftObjects&) = delete;
   DraftObjects& operator=(const DraftObjects&) = delete;
 
-  // From now on it reads through `source`, which has the objects of the store and more, and outlives it.
+  // Makes later reads go through `source`, which has the objects of the store and more. `source` must outlive the
+  // DraftObjects.
   void Widen(QuerySource& source) { base_ = &source; }
-  // Creates the folder if necessary. The caller may put other files than "objects" into it.
+  // Returns the path of the scratch folder, and creates it if necessary. The caller may put its own files there, under
+  // any name but "objects".
   Result<std::string> Scratch();
 
   Result<git::ObjectId> Write(git::ObjectType type, std::string content) override;
-  // Whether the object is here, and the store lacks it.
+  // Returns whether the object can be read here although the store lacks it.
   Result<bool> IsQuarantined(const git::ObjectId& id) override;
 
   Result<std::optional<SharedObject>> Find(const git::ObjectId& id,
@@ -56,7 +59,7 @@ class DraftObjects final : public QuerySource {
   const git::CommitGraph* commit_graph() override { return base_->commit_graph(); }
   ObjectCache& cache() override { return base_->cache(); }
   DamageWatch* damage() override { return store_.damage(); }
-  // Leaves out the new objects: no caller has seen their names yet, so none abbreviates them.
+  // Visits the objects except the new ones. No caller has seen the ids of those yet, so none abbreviates them.
   Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) override {
     return base_->ForEachId(first, bytes, visit);
   }
@@ -73,7 +76,7 @@ class DraftObjects final : public QuerySource {
   internal::LooseObjects loose_;
   bool has_scratch_ = false;
   std::map<git::ObjectId, SharedObject> in_memory_;
-  std::size_t bytes_ = 0;  // Of these.
+  std::size_t bytes_ = 0;  // The size of the objects in in_memory_.
 };
 
 }  // namespace quorate::objects

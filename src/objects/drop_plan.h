@@ -1,8 +1,10 @@
-// DropPlan finds objects that nobody needs, and watches until an entry of the log removes them.
+// DropPlan holds a set of objects that no reference needs, and watches new pushes until a log entry removes those
+// objects.
 //
 //   ObjectStore::PlanDrop() ─► StillHolds() ─► the entry is committed ─► ObjectStore::Drop() on every replica
 //
-// Pushes continue meanwhile. One may need an object of the plan: then StillHolds() says so, and the plan is made again.
+// Pushes continue meanwhile. If one needs an object of the plan, StillHolds() returns false, and the caller makes a new
+// plan.
 #pragma once
 
 #include <functional>
@@ -18,29 +20,31 @@
 namespace quorate::objects {
 
 struct DropRequest {
-  // What these and `tips` reach stays. kCorruption: one of these does not exist.
+  // The plan keeps every object that `references` or `tips` reach. Planning fails with kCorruption if one of
+  // `references` does not exist.
   std::vector<git::ObjectId> references{};
-  // Those that do not exist are left out.
+  // Unlike `references`, tips that do not exist are skipped.
   std::vector<git::ObjectId> tips{};
-  // If there are any: only these and what cannot do without them. Otherwise whatever `tips` do not reach.
+  // If `named` is not empty, the plan removes only its unreachable objects and the objects that need those. Otherwise
+  // it removes all unreachable objects.
   std::vector<git::ObjectId> named{};
   std::stop_token cancelled{};
   std::function<void(std::string_view line)> on_step{};
   ForkStart fork{};
 };
 
-// One thread at a time. Destroying it ends the watch.
+// One thread at a time may use a DropPlan. Destroying the plan ends the watch.
 class DropPlan {
  public:
   virtual ~DropPlan() = default;
 
-  // Raw names, in order: those to remove.
+  // Returns the raw ids of the objects to remove, sorted and concatenated.
   virtual const std::string& names() const = 0;
-  // Those of DropRequest::named that the tips reach. They are not removed.
+  // Returns the objects of DropRequest::named that are still reachable. The plan does not remove them.
   virtual const std::vector<git::ObjectId>& still_reached() const = 0;
 
-  // Whether no pack that was installed since needs an object of the plan. A reference may point at one all the same:
-  // its new value is for the caller to compare, with Contains(). Blocks.
+  // Returns true if no pack that was installed since the planning needs an object of the plan. A reference may still
+  // have been moved to such an object, so the caller must test the new values of references with Contains(). Blocks.
   virtual Result<bool> StillHolds() = 0;
   virtual bool Contains(const git::ObjectId& id) const = 0;
 };

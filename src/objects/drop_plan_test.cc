@@ -1,4 +1,4 @@
-// Objects that nobody needs: how they are found, what protects them, and when their bytes go.
+// Tests of objects that no reference needs: how they are found, what protects them, and when their bytes go.
 #include "objects/drop_plan.h"
 
 #include <gtest/gtest.h>

@@ -1,14 +1,15 @@
-// FetchAnswer: answers a fetch without a process, with the negotiation, the shallow commits and the pack.
+// FetchAnswer produces the whole response to a fetch without starting a process: the negotiation, the shallow commits
+// and the pack.
 //
-// The negotiation and the shallow commits follow Git 2.39 (docs/decisions/0005). The pack holds at least what the
-// client lacks, and only objects that its wants or their tags reach. If commit dates are skewed, it may
-// hold some that the client has.
+// The negotiation and the shallow commits follow Git 2.39 (docs/decisions/0005). The pack holds at least the objects
+// that the client lacks, and only objects that the client's wants or their tags reach. If commit dates are skewed, the
+// pack may hold some objects that the client has.
 //
 // Plan() decides everything, so a fetch that is too large or too unusual is declined before its first
 // byte, and `git upload-pack` answers it. Memory grows with the number of objects that are not
 // copied in runs, and with the largest one that must be compressed again.
 //
-// Used by one thread at a time. Pure except for the look-ups of its source.
+// One thread at a time may use a FetchAnswer. It does no I/O except for the look-ups in its FetchSource.
 #pragma once
 
 #include <cstddef>
@@ -37,6 +38,7 @@ using ForEachTag = std::function<Status(const VisitTag&)>;
 
 class FetchAnswer {
  public:
+  // Plans the answer, or fails with one of these codes:
   //   kResourceExhausted   the fetch exceeds a limit
   //   kInvalidArgument     only Git should answer: the fetch wants nothing, or a large whole history without
   //                        bitmaps, or an object whose stored deltas are too expensive, or it deepens
@@ -52,19 +54,20 @@ class FetchAnswer {
                                                    const FetchLimits& limits);
   ~FetchAnswer();
 
-  // Before the first Next(): the answer is only the pack.
+  // Reduces the answer to the pack alone. Call it before the first Next().
   void OmitNegotiation() { head_.clear(); }
 
-  // Returns about `bytes` more of the answer. Returns fewer, also none, after much work. Fails if an object
-  // is damaged, or was removed since Plan(). REQUIRES: !done().
+  // Returns the next piece of the answer, of about `bytes` bytes. After much work it returns a shorter or empty piece.
+  // Fails if an object is damaged, or was removed since Plan(). REQUIRES: !done().
   Result<std::string> Next(std::size_t bytes);
   bool done() const { return head_.empty() && pack_ == nullptr; }
 
-  // Whether the client gets a whole history.
+  // Returns whether the client gets a whole history.
   bool is_clone() const { return is_clone_; }
-  // An estimate of what it holds until it is done, without one piece.
+  // Estimates the memory that the answer holds until it is done, not counting the current piece.
   std::uint64_t memory_bytes() const { return memory_bytes_; }
-  // Returns the bytes that end a broken answer with this message. Empty if the protocol has none.
+  // Returns the bytes that end a broken answer with this message, or an empty string if the protocol cannot carry an
+  // error.
   std::string Abort(std::string_view message) const;
 
  private:
@@ -74,7 +77,7 @@ class FetchAnswer {
   const std::size_t band_bytes_;
   bool is_clone_ = false;
   std::uint64_t memory_bytes_ = 0;
-  std::string head_;  // Everything before the pack, until it is returned.
+  std::string head_;  // The part of the answer before the pack, until Next() returns it.
   std::unique_ptr<internal::PackStream> pack_;
 };
 

@@ -29,7 +29,7 @@ class FetchAnswerTest : public testing::Test {
     return WholeAnswer(FetchAnswer::Plan(git::ObjectFormat::kSha1, arguments, objects_.NewSource(),
                                          for_each_tag, limits_));
   }
-  // What is sent to who wants and has these, and says that it is done.
+  // Returns what is sent to a client that wants and has these objects, and says that it is done.
   std::set<git::ObjectId> Sent(std::vector<git::ObjectId> wants, std::vector<git::ObjectId> haves) {
     return Parse(
                Fetch({.wants = std::move(wants), .haves = std::move(haves), .done = true}).value())

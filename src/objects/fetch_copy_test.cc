@@ -48,7 +48,7 @@ class FetchCopyTest : public ObjectStoreFixture {
     Index({commit});
     return commit;
   }
-  // Joins no packs.
+  // Merges no packs.
   void Index(const std::vector<git::ObjectId>& tips) {
     ASSERT_TRUE(store_->Repack({.durable = Lsn{}, .tips = tips}));
   }

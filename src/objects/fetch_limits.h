@@ -1,4 +1,4 @@
-// What planning one fetch in process may cost.
+// FetchLimits bounds the work and memory of planning one fetch in process.
 #pragma once
 
 #include <cstdint>
@@ -8,25 +8,27 @@
 
 namespace quorate::objects {
 
-// The defaults are for a first try, which gives up soon.
+// The defaults suit a first attempt, which gives up early.
 struct FetchLimits {
-  // Objects that are looked at, whether they are sent or only compared with.
+  // The most objects that the planner may examine, whether it sends them or only compares with them.
   std::uint32_t objects_max = 1024;
-  // Without a depth or a commit in common a whole history is to be sent, which is seldom small. If
-  // there are no bitmaps, giving up must cost less.
+  // This lower limit replaces `objects_max` if a whole history must be walked without bitmaps. A fetch without a depth
+  // or a common commit is seldom small, so giving up must be cheap.
   std::uint32_t clone_objects_max = 64;
-  // For more new commits than this, bitmaps are faster than comparing trees.
+  // If a fetch has more new commits than this, the planner uses bitmaps, which are then faster than comparing trees.
   std::uint32_t compared_commits_max = 256;
-  // For so many bytes of files in a large answer, one commit of the client is searched for them.
+  // In a large fetch, the planner searches the client's commits for the files that it would send. It searches one
+  // commit for each `bytes_per_known_commit` bytes of these files.
   std::uint32_t bytes_per_known_commit = 16 << 10;
-  std::uint64_t bytes_max = 4 << 20;  // Of the commits, trees and tags that are read.
+  // The most bytes of commits, trees and tags that the planner may read.
+  std::uint64_t bytes_max = 4 << 20;
   std::uint64_t memory_max = 65 << 20;
-  // The fetch uses the store's index, and each object that it finds allows it to read more bytes.
+  // A large fetch uses the store's BitmapIndex, and each object that it finds allows it to read more bytes.
   bool is_large = false;
   std::stop_token cancelled{};
 };
 
-// The details of the errors with which a fetch exceeds `objects_max` and `memory_max`.
+// These details mark the errors of a fetch that exceeds `objects_max` or `memory_max`.
 struct TooManyFetchObjects final : ErrorDetail {};
 struct TooMuchFetchMemory final : ErrorDetail {};
 

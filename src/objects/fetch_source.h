@@ -1,4 +1,4 @@
-// FetchSource: the objects of a repository, as a fetch in process reads them.
+// FetchSource is the interface through which an in-process fetch reads the objects of a repository.
 #pragma once
 
 #include <cstdint>
@@ -19,25 +19,28 @@ namespace internal {
 class BitmapIndex;
 }
 
-// Used by one thread at a time; calls may block. Each look-up returns nullopt for an object that does not
+// One thread at a time may use a source, and calls may block. Each look-up returns nullopt for an object that does not
 // exist or was removed, and fails with kCorruption for a damaged one.
 class FetchSource {
  public:
   virtual ~FetchSource() = default;
 
-  // Does not check the hash. kResourceExhausted: the object is larger than `size_max`.
+  // Returns the object without checking its hash. Fails with kResourceExhausted if the object is larger than
+  // `size_max`.
   virtual Result<std::optional<SharedObject>> Find(const git::ObjectId& id,
                                                    std::uint64_t size_max) = 0;
   virtual Result<std::optional<internal::ObjectHead>> FindHead(const git::ObjectId& id) = 0;
-  // Also nullopt if no pack has the object.
+  // Returns the object as its pack stores it, or nullopt if no pack has the object.
   virtual Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id) = 0;
-  // Also nullopt if no commit-graph has the commit.
+  // Returns the commit's entry in the commit-graph, or nullopt if no commit-graph has the commit.
   virtual std::optional<git::CommitLinks> FindInGraph(const git::ObjectId& id) = 0;
-  // Null if there is none. It may have objects that were removed, which no other object reaches.
+  // Returns the store's bitmap index, or null if there is none. The index may list removed objects, which no remaining
+  // object reaches.
   virtual std::shared_ptr<const internal::BitmapIndex> FindIndex() { return nullptr; }
 
   virtual ObjectCache& cache() = 0;
-  // For damage that the caller finds in what it got. Null: the objects are those of no store.
+  // Returns the DamageWatch to which the caller reports damage that it finds in returned data. Returns null if the
+  // objects belong to no store.
   virtual DamageWatch* damage() { return nullptr; }
 };
 

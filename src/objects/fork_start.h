@@ -1,4 +1,5 @@
-// The references with which a new fork began. Other forks of its origin begin with much the same.
+// ForkStart lists the references with which a new fork began. Other forks of the same origin begin with nearly the same
+// references.
 #pragma once
 
 #include <vector>
@@ -7,10 +8,11 @@
 
 namespace quorate::objects {
 
-// It only decides what is remembered for those forks. No result depends on it.
+// A ForkStart only decides what the node caches for those other forks. No result depends on it.
 struct ForkStart {
-  git::ObjectId default_branch{};     // Zero: there was none.
-  std::vector<git::ObjectId> tips{};  // Empty: the store is not that of a new fork.
+  // The tip of the default branch, or the zero id if there was none.
+  git::ObjectId default_branch{};
+  std::vector<git::ObjectId> tips{};  // The list is empty unless the store belongs to a new fork.
 };
 
 }  // namespace quorate::objects

@@ -1,4 +1,4 @@
-// Where git-lfs keeps files in a bare repository. A store has another layout (lfs_store.h).
+// This file describes where git-lfs keeps its files in a bare repository. A store has a different layout (lfs_store.h).
 #pragma once
 
 #include <string>
@@ -7,7 +7,7 @@
 
 namespace quorate::objects {
 
-// Below the root of the repository.
+// Returns the path of an LFS file, relative to the root of the repository.
 inline std::string NameInGitLfs(const Sha256Digest& id) {
   const std::string hex = id.ToHex();
   return "lfs/objects/" + hex.substr(0, 2) + "/" + hex.substr(2, 2) + "/" + hex;

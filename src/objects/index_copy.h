@@ -1,5 +1,5 @@
-// Gives a new store the derived indexes (derived_indexes.h) of the store whose packs it has got.
-// Building them again would cost more than the rest of the copy.
+// These functions give a new store the derived indexes (derived_indexes.h) of the store whose packs it has copied.
+// Building the indexes again would cost more than the rest of the copy.
 #pragma once
 
 #include <cstdint>
@@ -19,24 +19,24 @@ namespace quorate::objects {
 // because a copy refuses a source with an unknown file.
 inline constexpr std::string_view kIndexOffer = "index-offer";
 
-// Returns a heading and the paths of the indexes below the object directory, one on each line. Call
-// it after PrepareForGit() and before the packs are listed, so that those have all that the indexes name.
+// Returns an offer: a heading and the paths of the indexes below the object directory, one on each line. Call it after
+// PrepareForGit() and before listing the packs, so that the listed packs have every object that the indexes name.
 std::string OfferIndexes(ObjectStore& store, env::FileSystem& files);
-// The paths in an offer. None if it does not fit this machine.
+// Returns the paths in an offer, or an empty list if the offered indexes do not fit this machine.
 std::vector<std::string> ListOfferedIndexes(const std::string& offer);
-// Whether an offer may have this path.
+// Returns whether `name` is a path that an offer may contain.
 bool IsOfferableIndex(std::string_view name);
 
 struct IndexCopy {
   std::string offer;
-  // Returns the next bytes of an offered file, and none at its end.
+  // Returns the next bytes of an offered file, or an empty string at its end.
   std::function<Result<std::string>(const std::string& name, std::uint64_t offset)> read;
-  std::string to;  // An object directory that has all its packs.
+  std::string to;  // The destination, an object directory that already has all its packs.
   git::ObjectFormat format;
 };
 
-// Afterwards the directory has all offered indexes, with verified checksums, or none: housekeeping
-// then builds them. Fails only if it cannot remove files. Blocks.
+// Copies the offered indexes. Afterwards the destination has either all of them, with verified checksums, or none, in
+// which case housekeeping builds them. Fails only if it cannot remove files. Blocks.
 Status CopyIndexes(const IndexCopy& copy, env::FileSystem& files);
 
 }  // namespace quorate::objects

@@ -1,12 +1,12 @@
-// LfsStore has the bytes of one partition's LFS files, each in `lfs/<2 digits>/<id>` below the partition's root.
+// LfsStore stores the bytes of one partition's LFS files, each in `lfs/<2 digits>/<id>` below the partition's root.
 //
 // The record in the partition's state decides whether a file exists (txn/lfs_records.h). So the bytes get their final
 // name before an entry names them, and Sweep() removes the bytes that have no record:
 //
 //   LfsReceiver ─► QuarantinedPack ─► Copy() on the other members ─► entry ─► Install() ... Drop() ─► Sweep()
 //
-// After a crash, a file with its final name is whole, unless its entry contains it. The log installs that one again.
-// Safe from any thread; calls may block on the disk. docs/formats/objects.md.
+// After a crash, a file with its final name is complete, unless its bytes travel inline in a log entry. The log
+// installs such a file again. Safe from any thread; calls may block on the disk. See docs/formats/objects.md.
 #pragma once
 
 #include <chrono>
@@ -34,36 +34,38 @@
 
 namespace quorate::objects {
 
-// Receives one file, piece by piece. One thread at a time. Destroying it before Finish() leaves nothing behind. The
-// store outlives it.
+// LfsReceiver receives one file, piece by piece. One thread at a time may use it. Destroying it before Finish() leaves
+// nothing behind. The store must outlive it.
 class LfsReceiver {
  public:
   virtual ~LfsReceiver() = default;
 
-  // kInvalidArgument: more bytes than announced. kResourceExhausted: the disk is full.
+  // Appends bytes to the file. Fails with kInvalidArgument if they exceed the announced size, and with
+  // kResourceExhausted if the disk is full.
   virtual Status Write(std::string_view bytes) = 0;
-  // Returns the file for txn::CommitLfsFiles(), persisted. kInvalidArgument: the bytes have another id or size.
+  // Returns the file, already persisted, for txn::CommitLfsFiles(). Fails with kInvalidArgument if the bytes do not
+  // match the announced id or size.
   virtual Result<std::unique_ptr<QuarantinedPack>> Finish() = 0;
 };
 
-// Returns the bytes of a file from `offset` on, some at a time, and none at its end.
+// Returns the next piece of a file from `offset` on, or an empty string at its end.
 using ReadLfsPiece = std::function<Result<std::string>(std::uint64_t offset)>;
 
-// Where a file is, below the root of its partition.
+// Returns the path of a file, relative to the root of its partition.
 std::string NameOfLfsFile(const Sha256Digest& id);
 
 struct LfsSweep {
-  // No start installs the entries up to this one again, and `is_recorded` knows all of them.
+  // No restart installs the log entries up to this one again, and `is_recorded` reflects all of them.
   Lsn settled;
-  std::chrono::nanoseconds now;  // Monotonic.
+  std::chrono::nanoseconds now;  // The time on the monotonic clock.
   std::function<Result<bool>(const Sha256Digest&)> is_recorded;
-  // Called before the first removal. Makes `settled` and the records survive a power cut.
+  // Sweep() calls this before its first removal. It must make `settled` and the records survive a power cut.
   std::function<Status()> sync_state;
 };
 
 class LfsStore {
  public:
-  // `files` and `random` outlive it. Files of up to `inline_bytes_max` travel in their entry.
+  // `files` and `random` must outlive the store. Files of up to `inline_bytes_max` travel in their log entry.
   LfsStore(std::string root, env::FileSystem& files, env::Random& random,
            std::size_t inline_bytes_max);
   ~LfsStore();
@@ -71,24 +73,28 @@ class LfsStore {
   LfsStore(const LfsStore&) = delete;
   LfsStore& operator=(const LfsStore&) = delete;
 
-  // Before the first receiver. `tell` is called whenever some megabytes of a file have arrived, and when such a file is
-  // given up, so that other members can copy it meanwhile. It must not block.
+  // Sets a callback that runs whenever some megabytes of a file have arrived, and when such an upload is abandoned. It
+  // lets other members copy the file during the upload. `tell` must not block. Set it before creating the first
+  // receiver.
   void OnArriving(std::function<void(const Sha256Digest&)> tell) { on_arriving_ = std::move(tell); }
 
-  // Without `size`, it accepts any number of bytes.
+  // Returns a receiver for the file `id`. Without `size`, the receiver accepts any number of bytes.
   std::unique_ptr<LfsReceiver> NewReceiver(const Sha256Digest& id,
                                            std::optional<std::uint64_t> size);
-  // Like LfsReceiver::Finish(), for bytes that are here already. kNotFound: they are not.
+  // Returns the same result as LfsReceiver::Finish() for a file that the store already has. Fails with kNotFound if the
+  // store lacks it.
   Result<std::unique_ptr<QuarantinedPack>> Adopt(const Sha256Digest& id, std::uint64_t size);
 
   std::string PathOf(const Sha256Digest& id) const;
-  // The caller has found the record. kNotFound: the file was removed since, or this replica has lost it.
+  // Reads a piece of a file whose record the caller has found. Fails with kNotFound if the file was removed since, or
+  // if this replica has lost it.
   Result<std::string> Read(const Sha256Digest& id, std::uint64_t offset,
                            std::size_t size_max) const;
-  // Hashes the file. kCorruption: it is missing or damaged. `on_bytes` gets the size of each piece; its error ends the check.
+  // Hashes the file, and fails with kCorruption if it is missing or damaged. `on_bytes` gets the size of each piece,
+  // and an error from it ends the check.
   Status Check(const Sha256Digest& id, const std::function<Status(std::size_t)>& on_bytes) const;
-  // No other replica is known to have the file intact, so clients are asked to upload it. An upload replaces the bytes
-  // and leaves the mark, because one copy is not enough. Copy() and ForgetLoss() remove it.
+  // Marks a file as lost: no other replica is known to have it intact, so clients are asked to upload it. An upload
+  // replaces the bytes and leaves the mark, because one copy is not enough. Copy() and ForgetLoss() remove the mark.
   void NoteLost(const Sha256Digest& id);
   bool IsLost(const Sha256Digest& id) const;
   Status ForgetLoss(const Sha256Digest& id);
@@ -96,49 +102,54 @@ class LfsStore {
   // Sweep() removes nothing while a hold exists. Take it before the snapshot whose files must stay.
   using Hold = std::shared_ptr<const void>;
   Hold HoldAll() const { return holds_; }
-  // Keeps one file, which need not be here yet. The store outlives the hold.
+  // Keeps Sweep() from removing one file, which need not be here yet. The store must outlive the hold.
   Hold HoldOne(const Sha256Digest& id);
 
-  // Files beside the log, as ObjectStore::KeepSidePack() and the calls after it.
+  // These functions keep and transfer the files that are stored beside the log. They correspond to
+  // ObjectStore::KeepSidePack() and the functions declared after it.
   bool Keep(const NamedPack& file);
   void KeepFor(const NamedPack& file);
-  // Also reads a file that is still arriving. kUnavailable: the bytes at `offset` have not arrived yet.
+  // Reads a piece for another node, also from a file that is still being uploaded. Fails with kUnavailable if the bytes
+  // at `offset` have not arrived yet.
   Result<std::string> ReadForCopy(const Sha256Digest& id, std::uint64_t offset,
                                   std::size_t size_max) const;
-  // Replaces the file if it is here. After kUnavailable from `read`, the next call continues at the same offset. One
-  // call at a time for each file. kCorruption: the bytes have another id.
+  // Copies a file through `read`, and replaces the local file if there is one. After kUnavailable from `read`, the next
+  // call continues at the same offset. At most one call may run for each file. Fails with kCorruption if the bytes do
+  // not hash to the id.
   Status Copy(const NamedPack& file, const ReadLfsPiece& read);
-  // Gives a file of another store a second name here. Keep() makes it durable.
+  // Hard-links a file of another store into this one. Keep() makes the link durable.
   Status Link(const LfsStore& other, const Sha256Digest& id);
-  // The same, but it copies the file from another file system.
+  // Works like Link(), but copies the file if the link fails, as it does between file systems.
   Status LinkOrCopy(const LfsStore& other, const Sha256Digest& id);
 
-  // As PackInstaller::Install(). A file beside the log was durable here before its entry. If it is lost since, it is
-  // repaired or reported like one that is lost later, and the replica continues.
+  // Implements PackInstaller::Install() for an LFS file. A file beside the log was durable here before its entry. If it
+  // has been lost since, the call still succeeds, and the file is repaired or reported like one that is lost later.
   Status Install(Lsn lsn, const PackRecord& record);
-  // An entry has removed the record.
+  // Notes that the log entry `lsn` has removed the file's record. A later Sweep() removes the bytes.
   void Drop(Lsn lsn, const Sha256Digest& id);
 
   // Removes the parts of all interrupted copies, which may have bytes of a purged file. Copy() then begins again.
   void DiscardUnfinished();
 
-  // Whether Sweep() may have work. Does not block.
+  // Returns whether Sweep() may have work. Does not block.
   bool needs_sweep() const;
-  // Whether the bytes of a dropped file are still here.
+  // Returns whether the bytes of a dropped file may still be here.
   bool has_dropped() const;
-  // Removes files without a record, and unfinished copies that were given up. One call at a time. The first call lists
-  // all files, and the later ones look only at those that have come or gone.
+  // Removes files without a record, and unfinished copies that were abandoned. At most one call may run at a time. The
+  // first call lists all files, and later calls examine only the files that were added or dropped since.
   Status Sweep(const LfsSweep& sweep);
 
-  // Whether Sweep() or Copy() has met files that ShareWith() has not finished. Does not block.
+  // Returns whether Sweep() or Copy() has found files that ShareWith() has not processed yet. Does not block.
   bool needs_sharing() const;
-  // Replaces each of those by a hard link, if a store with one of these roots has it intact. It is no part of an upload,
-  // whose duration would reveal the files of other repositories. After a crash or an error, a name has the old file or
-  // the link, and the next opening tries again. One call at a time.
+  // Replaces each file that awaits sharing by a hard link, if a store with one of the roots `relatives` has it intact.
+  // Sharing is not part of an upload, whose duration would otherwise reveal the files of other repositories. After a
+  // crash or an error, each name has either the old file or the link, and the next opening tries again. At most one
+  // call may run at a time.
   Status ShareWith(const std::vector<std::string>& relatives, const std::stop_token& cancelled);
-  // Replaces a missing or damaged file in the same way, and durably, or with a Copy() if no link is possible. Returns
-  // whether one of the stores has it intact. An error of `check_space`, which is called before each piece, ends a copy.
-  // REQUIRES: the caller has a hold on the file, and has found its record since.
+  // Durably replaces a missing or damaged file by a hard link to a relative's file, or by a Copy() if no link is
+  // possible. Returns whether one of the `relatives` has the file intact. `check_space` is called before each piece of
+  // a copy, and its error ends the copy.
+  // REQUIRES: the caller has a hold on the file, and has found its record since taking the hold.
   Result<bool> RepairFrom(const std::vector<std::string>& relatives, const Sha256Digest& id,
                           const std::stop_token& cancelled,
                           const std::function<Status()>& check_space);
@@ -148,14 +159,14 @@ class LfsStore {
   class Receiver;
   class Received;
 
-  // Why the bytes of a file may have to stay without a record, or may have to go.
+  // Watch records why the bytes of a file may have to stay without a record, or may have to be removed.
   struct Watch {
     int holders = 0;
-    Lsn entry{};           // The newest one that adds or removes the file.
+    Lsn entry{};           // The newest log entry that adds or removes the file.
     bool awaited = false;  // Another node is about to propose an entry that names it.
     bool dropped = false;
     bool durable = false;
-    bool arrived = false;                                     // It has new bytes, or a new record.
+    bool arrived = false;  // The file has new bytes, or a new record.
     std::optional<std::chrono::nanoseconds> awaited_since{};  // Set by Sweep().
 
     bool IsInUse(Lsn settled) const { return holders > 0 || entry > settled; }
@@ -191,11 +202,13 @@ class LfsStore {
   const Hold holds_ = std::make_shared<int>();
   std::function<void(const Sha256Digest&)> on_arriving_;
 
-  mutable Mutex mutex_;  // Also held while a file is removed.
+  mutable Mutex mutex_;  // The mutex is also held while a file is removed.
   bool listed_ QUORATE_GUARDED_BY(mutex_) = false;
   std::map<Sha256Digest, Watch> watched_ QUORATE_GUARDED_BY(mutex_);
-  std::set<Sha256Digest> unshared_ QUORATE_GUARDED_BY(mutex_);  // At most all its files.
-  std::multimap<Sha256Digest, std::string> arriving_ QUORATE_GUARDED_BY(mutex_);  // Paths.
+  // The files that await ShareWith(). The set never exceeds the files of the store.
+  std::set<Sha256Digest> unshared_ QUORATE_GUARDED_BY(mutex_);
+  // The temporary paths of the uploads in progress.
+  std::multimap<Sha256Digest, std::string> arriving_ QUORATE_GUARDED_BY(mutex_);
   std::map<Sha256Digest, Unfinished> unfinished_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -1,4 +1,4 @@
-// LruMap: a map that drops the least recently used values when their weight exceeds a bound.
+// LruMap is a map that evicts the least recently used values when their total weight exceeds a bound.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -17,7 +17,7 @@ namespace quorate::objects {
 template <class Key, class Value>
 class LruMap {
  public:
-  // It takes only values of which `values_min` would fit.
+  // The map accepts a value only if `values_min` values of its size would fit into `bytes_max`.
   explicit LruMap(std::size_t bytes_max, std::size_t values_min = 4)
       : bytes_max_(bytes_max), value_bytes_max_(bytes_max / values_min) {}
 
@@ -32,7 +32,7 @@ class LruMap {
   }
 
   std::size_t bytes_max() const { return bytes_max_; }
-  // What a value counts for.
+  // Returns the weight of a value that points to `bytes` bytes, including the map's overhead.
   static std::size_t WeightOf(std::size_t bytes) { return bytes + 2 * sizeof(Item); }
   bool Takes(std::size_t bytes) const { return WeightOf(bytes) <= value_bytes_max_; }
 
@@ -70,7 +70,7 @@ class LruMap {
   const std::size_t bytes_max_;
   const std::size_t value_bytes_max_;
   Mutex mutex_;
-  std::list<Item> items_ QUORATE_GUARDED_BY(mutex_);  // Most recently used first.
+  std::list<Item> items_ QUORATE_GUARDED_BY(mutex_);  // The most recently used item is first.
   absl::flat_hash_map<Key, typename std::list<Item>::iterator> by_key_ QUORATE_GUARDED_BY(mutex_);
   std::size_t bytes_ QUORATE_GUARDED_BY(mutex_) = 0;
 };

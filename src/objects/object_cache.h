@@ -1,7 +1,8 @@
-// ObjectCache: the memory that all stores of a node share to avoid inflating and compressing again.
+// ObjectCache holds the caches that all stores of a node share, so that they need not inflate and compress objects
+// again.
 //
-// It never decides whether an object exists. A reader looks here only after it has found the object
-// in its own store. Safe from any thread.
+// The cache never decides whether an object exists. A reader looks here only after it has found the object in its own
+// store. Safe from any thread.
 #pragma once
 
 #include <atomic>
@@ -21,7 +22,7 @@ namespace quorate::objects {
 struct ObjectCache {
   struct Compressed {
     std::shared_ptr<const std::string> stream{};
-    std::uint64_t size = 0;  // Of what it inflates to.
+    std::uint64_t size = 0;  // The size of `stream` after inflating.
   };
 
   explicit ObjectCache(std::size_t bytes_max, std::size_t index_bytes_max = 16 << 20)
@@ -30,22 +31,24 @@ struct ObjectCache {
         forms(bytes_max - bytes_max / 3),
         indexes(index_bytes_max, /*values_min=*/1) {}
 
-  // Trees, commits and delta bases, by the serial number of an open pack and the offset in it.
+  // Caches trees, commits and delta bases. The key is the serial number of an open pack and the offset in that pack.
   LruMap<std::pair<std::uint64_t, std::uint64_t>, SharedObject> contents;
-  // The ranks of a tree's entries, by the serial number of a BitmapIndex and the rank of the tree.
+  // Caches the ranks of a tree's entries. The key is the serial number of a BitmapIndex and the rank of the tree.
   LruMap<std::pair<std::uint64_t, std::uint32_t>, std::shared_ptr<const std::vector<std::uint32_t>>>
       children;
-  // What fetches had to compress, by the object and the base of the delta. A whole object is its own
-  // base. A null stream means that a delta on this base does not pay.
+  // Caches the streams that fetches had to compress. The key is the object and the base of its delta, and a whole
+  // object is its own base. A null stream means that a delta on this base saves too little.
   LruMap<std::pair<git::ObjectId, git::ObjectId>, Compressed> forms;
-  // Keeps the BitmapIndex of a store between fetches, by its BitmapLoader and 0. A ForkMemory has null and a number.
+  // Keeps the BitmapIndex of a store between fetches, under the address of its BitmapLoader and 0. It also keeps each
+  // ForkMemory, under a null address and a number that is derived from the origin.
   using IndexKey = std::pair<const void*, std::uint64_t>;
   LruMap<IndexKey, std::shared_ptr<const void>> indexes;
-  // See IsApproved(). There is room for about 9,000 files.
+  // Remembers the special files, such as .gitmodules, that Git has accepted (see IsApproved()). There is room for about
+  // 9,000 files.
   LruMap<std::string, bool> approved_files{2 << 20};
 
-  // How many middle and large packs the stores may index in process at once, with up to 64 MiB each. `git index-pack`
-  // gets the others, so none waits. Set before a store receives packs.
+  // The most middle and large packs that the stores may index in process at once, with up to 64 MiB each. Further packs
+  // go to `git index-pack`, so no push waits. Set the value before any store receives packs.
   std::uint64_t indexings_max = 4;
   std::atomic<std::uint64_t> indexings{0};
 };

@@ -111,7 +111,7 @@ class RandomRun {
       life_.CheckIntact(sent_);
     }
   }
-  // What happened, for whoever reads a failure.
+  // The steps so far, for the message of a failure.
   const std::string& told() const { return told_; }
 
  private:

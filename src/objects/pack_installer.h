@@ -1,4 +1,4 @@
-// The objects of a push between the moment they are checked and the moment they are readable.
+// These interfaces carry the objects of a push from the moment they are checked to the moment they are readable.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +15,20 @@ namespace quorate::objects {
 // An LFS file travels like a pack.
 enum class PackKind : std::uint8_t { kObjects, kLfsFile };
 
-// A pack as the log names it, equal on every replica. Small packs travel in the entry. Large ones
-// are stored beside the log under their digest.
+// PackRecord describes a pack in the log, and is equal on every replica. Small packs travel inline in the log entry.
+// Large ones are stored beside the log under their digest.
 struct PackRecord {
-  // Digest of the pack's bytes: as received (possibly thin) if inline, otherwise completed.
+  // The digest of the pack's bytes. An inline pack is hashed as it was received, possibly thin, and any other pack
+  // after it was completed.
   Sha256Digest digest;
-  std::uint64_t size = 0;  // Bytes.
+  std::uint64_t size = 0;  // The size of the pack in bytes.
   std::uint32_t objects = 0;
-  std::string inline_bytes;  // The whole pack if inline, else empty.
+  std::string inline_bytes;  // An inline pack has all its bytes here, and any other pack has none.
   PackKind kind = PackKind::kObjects;
 };
 
-// A pack beside the log, and an entry that names it. Without an entry: a later one may name it.
+// NamedPack identifies a pack beside the log, and a log entry that names it. An `entry` of 0 means that a later entry
+// may name the pack.
 struct NamedPack {
   Sha256Digest digest;
   Lsn entry{};
@@ -35,59 +37,60 @@ struct NamedPack {
   friend bool operator==(const NamedPack&, const NamedPack&) = default;
 };
 
-// Quarantine: the data of a checked pack that no transaction has committed yet. Destroying it
-// before Persist() leaves nothing behind. After Persist() a pack beside the log stays until
-// Install(), Discard() or DropStagedExcept(), because an entry in the log may name it.
+// QuarantinedPack holds the data of a checked pack that no transaction has committed yet. Destroying it before
+// Persist() leaves nothing behind. After Persist() a pack beside the log stays until Install(), Discard() or
+// DropStagedExcept(), because an entry in the log may name it.
 class QuarantinedPack {
  public:
   virtual ~QuarantinedPack() = default;
 
   virtual const PackRecord& record() const = 0;
 
-  // Makes a side-stored pack survive a crash (fsync of file and name) under its digest. No-op for
-  // an inline one. Must have succeeded before an entry that names the pack is appended. Blocks.
+  // Makes a pack beside the log survive a crash, by syncing its file and its name under its digest. Does nothing for an
+  // inline pack. The call must have succeeded before an entry that names the pack is appended. Blocks.
   virtual Status Persist() = 0;
 
-  // Takes Persist() back. Only for a pack that no entry can name on behalf of this push: its
-  // transaction was refused before it was appended, or its entry was replaced. The bytes stay if
-  // another push, or an entry, needs the same pack. No-op for an inline one. Blocks.
+  // Undoes Persist(). Call it only if no log entry can name the pack on behalf of this push: the transaction was
+  // refused before it was appended, or its entry was replaced. The bytes stay if another push, or an entry, needs the
+  // same pack. Does nothing for an inline pack. Blocks.
   virtual Status Discard() = 0;
 };
 
-// Makes the objects of committed packs readable. Called in LSN order on a strand that may block.
+// PackInstaller makes the objects of committed packs readable. It is called in LSN order on a strand that may block.
 class PackInstaller {
  public:
   virtual ~PackInstaller() = default;
 
-  // Before a start installs the packs of all entries after `durable` again: what a power cut may
-  // have torn is put out of the way.
+  // Sets aside the files that a power cut may have torn. A start calls this before it installs the packs of all entries
+  // after `durable` again.
   virtual Status BeginRedo(Lsn durable) = 0;
 
-  // `lsn` is the entry that has the pack. After Ok() readers of this partition find every object of
-  // the pack. Idempotent, because entries are applied again after a crash. `local` is this node's
-  // quarantine of the pack if the push arrived here, otherwise null. Not durable by itself: see
-  // Flush(). kCorruption: the pack is damaged, or a pack beside the log is missing. A missing LFS
-  // file is not an error: see LfsStore::Install().
+  // Installs the pack of the log entry `lsn`. After success, readers of this partition find every object of the pack,
+  // but only Flush() and a sync make the objects durable. The call is idempotent, because entries are applied again
+  // after a crash. `local` is this node's quarantine of the pack if the push arrived here, and otherwise null. Fails
+  // with kCorruption if the pack is damaged, or if a pack beside the log is missing. A missing LFS file is not an error
+  // (see LfsStore::Install()).
   virtual Status Install(Lsn lsn, const PackRecord& record,
                          std::unique_ptr<QuarantinedPack> local) = 0;
 
-  // An entry of this node's log names a pack beside it, which must be there when the entry is applied. Any thread.
+  // Keeps a pack beside the log until the entry of this node's log that names it is applied. Safe from any thread.
   virtual void KeepFor(const NamedPack& /*pack*/) {}
 
-  // The entry `lsn` removes objects: raw names, in order. Readers of this partition do not find them any more, unless a
-  // later entry brings them again. Also called for an entry that is redone.
+  // Removes objects on behalf of the log entry `lsn`. `names` has their raw ids, sorted and concatenated. Readers of
+  // this partition do not find the objects any more, unless a later entry brings them again. The function is also
+  // called for an entry that is redone.
   virtual Status Drop(Lsn lsn, std::string_view names) = 0;
 
-  // An entry removes the record of an LFS file.
+  // Notes that a log entry has removed the record of an LFS file.
   virtual void DropLfsFile(Lsn /*lsn*/, const Sha256Digest& /*id*/) {}
 
-  // The entry says that the repository began with the objects of another partition, which every replica got before.
-  // kCorruption: this one did not.
+  // Checks the log's statement that the repository began with the objects of `partition` at `lsn`. Every replica must
+  // have received those objects before. Fails with kCorruption if this replica did not.
   virtual Status CheckOrigin(PartitionId partition, Lsn lsn) = 0;
 
-  // Writes what is still in memory to files, which the next sync of the file system makes durable.
-  // Returns an entry F: after that sync, the log need not keep the entries that were installed
-  // before this call, once F is applied. Any thread.
+  // Writes the objects that are still in memory to files, which the next sync of the file system makes durable. Returns
+  // a log entry F. After that sync, and once F is applied, the log need not keep the entries that were installed before
+  // this call. Safe from any thread.
   virtual Result<Lsn> Flush() = 0;
 };
 

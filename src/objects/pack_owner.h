@@ -1,4 +1,4 @@
-// Lets a caller offer one quarantined pack to several transactions, one after the other.
+// These functions let a caller offer one quarantined pack to several transactions, one after the other.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@ namespace quorate::objects {
 // one may be installed. REQUIRES: a PackReceiver has made `pack`.
 std::unique_ptr<QuarantinedPack> NewPackOwner(const QuarantinedPack& pack);
 
-// Persist() takes the files of a large pack from its receiver. This lets the receiver read them again. Blocks.
+// Lets the receiver read the files of a large pack again, after Persist() has moved them out of its quarantine. Blocks.
 Status ReopenPack(const QuarantinedPack& pack);
 
 }  // namespace quorate::objects

@@ -1,4 +1,4 @@
-// Writes a pack with chosen objects of a store, for the store of another node.
+// PackSelected() writes a pack with chosen objects of a store, for the store of another node.
 #pragma once
 
 #include <stop_token>
@@ -13,10 +13,11 @@
 namespace quorate::objects {
 
 struct PackSelection {
-  std::string root;  // Of the store. A hold of ObjectStore::PrepareForGit() exists.
-  std::string to;    // A new folder for the pack, which the caller removes.
+  // The root of the store. The caller must have a hold from ObjectStore::PrepareForGit().
+  std::string root;
+  std::string to;  // A new folder for the pack, which the caller removes.
   git::ObjectFormat format = git::ObjectFormat::kSha1;
-  std::string_view names;  // Raw. All are in the store.
+  std::string_view names;  // The raw ids of the objects, all of which must be in the store.
   std::stop_token cancelled{};
 };
 

@@ -20,24 +20,26 @@ namespace internal {
 class PackedObjects;
 }
 
-// Safe from any thread; calls may block. The store outlives its sources.
+// Safe from any thread; calls may block. The store must outlive the sources that NewSource() returns.
 class QuarantineReader : public std::enable_shared_from_this<QuarantineReader> {
  public:
-  // Returns a Git object directory with the objects of the pack. Is called at most once, and not after Close().
+  // This callback returns a Git object directory with the objects of the pack. The reader calls it at most once, and
+  // not after Close().
   using FindDirectory = std::function<Result<std::string>()>;
 
-  // `record` is that of the checked pack.
+  // Opens a reader for the checked pack that `record` describes.
   static Result<std::shared_ptr<QuarantineReader>> Open(ObjectStore& store, env::FileSystem& files,
                                                         const PackRecord& record,
                                                         FindDirectory find_directory);
   QuarantineReader(ObjectStore& store, FindDirectory find_directory);
   ~QuarantineReader();
 
-  // Without the store, a source has only the objects of the pack.
+  // Returns a source for one query. Unless `with_store` is true, the source has only the objects of the pack.
   std::unique_ptr<QuerySource> NewSource(bool with_store);
-  // The size of the pack.
+  // Returns the size of the pack.
   std::uint64_t bytes() const { return bytes_; }
-  // The push continues, and may remove the directory. Sources can still read, but start no process.
+  // Call Close() when the push continues, because the push may then remove the directory. Afterwards sources can still
+  // read, but start no process.
   void Close();
 
  private:
@@ -48,12 +50,12 @@ class QuarantineReader : public std::enable_shared_from_this<QuarantineReader> {
 
   ObjectStore& store_;
   std::uint64_t bytes_ = 0;
-  // One of these has the objects.
+  // The objects of the pack are either in unpacked_ or in packed_.
   std::map<git::ObjectId, git::Object> unpacked_;
   std::unique_ptr<ObjectCache> cache_;
   std::unique_ptr<internal::PackedObjects> packed_;
 
-  Mutex mutex_;  // Also held while the directory is made.
+  Mutex mutex_;  // The mutex is also held while the directory is created.
   FindDirectory find_directory_ QUORATE_GUARDED_BY(mutex_);
   std::string directory_ QUORATE_GUARDED_BY(mutex_);
 };

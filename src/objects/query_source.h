@@ -1,4 +1,4 @@
-// QuerySource: the objects of a repository, as a query reads them.
+// QuerySource is the interface through which a query reads the objects of a repository.
 #pragma once
 
 #include <cstddef>
@@ -16,23 +16,24 @@
 
 namespace quorate::objects {
 
-// How to start a `git` process that reads the objects. It sees no reference.
+// GitProcess describes how to start a `git` process that reads the objects. The process sees no reference.
 struct GitProcess {
   env::ChildOptions options;
-  std::shared_ptr<const void> hold;  // Keeps the files until the process has ended.
+  std::shared_ptr<const void> hold;  // The hold keeps the files until the process has ended.
 };
 
-// Used by one thread at a time; calls may block.
+// One thread at a time may use a source, and calls may block.
 class QuerySource : public FetchSource {
  public:
   using VisitId = std::function<Status(const git::ObjectId&)>;
 
-  // Visits each object whose name is `first` or later and begins with the same `bytes` bytes, once and in no
-  // particular order. Fails like `visit`.
+  // Visits each object whose id is at least `first` and shares its first `bytes` bytes, once and in no particular
+  // order. An error of `visit` is passed on.
   virtual Status ForEachId(const git::ObjectId& first, std::size_t bytes, const VisitId& visit) = 0;
-  // Whether the object belongs to a push that is not committed, and the store lacks it.
+  // Returns whether the object belongs to a push that is not committed, and the store lacks it.
   virtual Result<bool> IsQuarantined(const git::ObjectId& /*id*/) { return false; }
-  // The commit-graph, or null. It may have removed commits, so start only at a commit that exists.
+  // Returns the commit-graph, or null. The graph may list removed commits, so start a walk only at a commit that
+  // exists.
   virtual const git::CommitGraph* commit_graph() = 0;
 
   // Only DraftObjects keeps new objects. NOLINTNEXTLINE(performance-unnecessary-value-param)
@@ -40,7 +41,8 @@ class QuerySource : public FetchSource {
     return Error(Code::kInternal, "a query cannot write objects");
   }
 
-  // The process may still find removed objects, so pass it only ids that Find() has found.
+  // Returns the options for a `git` process with these arguments. The process may still find removed objects, so pass
+  // it only ids that Find() has found.
   Result<GitProcess> PrepareGit(std::vector<std::string> arguments) {
     const internal::GitPlace place = QUORATE_TRY(FindPlace());
     return GitProcess{.options = internal::GitChild(place, std::move(arguments)),

@@ -1,4 +1,4 @@
-// What a node asks of ObjectStore::Repack() and hears from it.
+// This file defines the request and the reports of ObjectStore::Repack() and related calls.
 #pragma once
 
 #include <cstdint>
@@ -17,60 +17,69 @@ namespace quorate::objects {
 
 enum class RepackNeed : std::uint8_t {
   kNone,
-  kLater,     // Too little would be gained while more pushes may follow.
-  kWhenIdle,  // A little would be gained: when no push has come for a while.
-  kSoon,      // The packs are so many that look-ups become slower.
+  kLater,     // A repack would gain too little while more pushes may follow.
+  kWhenIdle,  // A repack would gain a little, and should run once no push has come for a while.
+  kSoon,      // There are so many packs that look-ups become slower.
 };
 
-// Packs that a repack has replaced while a `git` process could read them. A later repack removes them.
+// ReplacedPacks is the state of the packs that a repack has replaced while a `git` process could still read them. A
+// later repack removes them.
 enum class ReplacedPacks : std::uint8_t { kNone, kStillRead, kUnused };
 
 struct RepackRequest {
-  // The objects of entries up to here are durable: the log will not bring them again.
+  // The objects of the log entries up to this one are durable, so the log will not bring them again.
   Lsn durable;
-  // The same for a start of this node alone; 0: as above. What earlier entries have dropped may lose its bytes.
+  // A restart of this node alone does not install the entries up to this one again, so the repack may erase the objects
+  // that they have dropped. With 0, `durable` applies.
   Lsn durable_here{};
-  // What the references point at. The bitmap and the commit-graph begin there.
+  // The objects that the references point at. The bitmap and the commit-graph cover what they reach.
   std::vector<git::ObjectId> tips{};
-  // Objects that were dropped leave packs that other stores share, too. With `everything`, no pack stays shared.
+  // If true, the repack also erases dropped objects from packs that other stores share. Together with `everything`, no
+  // pack stays shared.
   bool unshares = false;
-  // If there are any, `unshares` applies only to the packs that have one of these among their dropped objects.
+  // If `purged` is not empty, `unshares` applies only to the packs that have one of these ids among their dropped
+  // objects.
   std::vector<git::ObjectId> purged{};
-  // A pack that loses dropped objects also loses those that an intact shared pack has. Reads all shared packs.
+  // If true, a pack that is rewritten without its dropped objects also loses the objects that an intact shared pack
+  // has. The repack then reads all shared packs.
   bool omits_shared = false;
-  // Joins all packs into one, however large they are, except those that other stores share.
+  // If true, the repack merges all packs into one, however large they are, except those that other stores share.
   bool everything = false;
-  // More pushes may follow, so it renews the multi-pack index only if clones have missed that enough (decision 0078).
+  // True if more pushes may follow. The repack then renews the multi-pack index only if clones have spent enough work
+  // on the objects that it lacks (decision 0078).
   bool is_thrifty = false;
-  // The most that it may write: Repack() fails with kResourceExhausted rather than fill the disk.
+  // The most bytes that the repack may write. Repack() fails with kResourceExhausted rather than fill the disk.
   std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
-  // The same for erasing removed objects, which frees space afterwards. No new pack grows beyond it. 0: `bytes_max`.
+  // This higher limit applies to erasing removed objects, which frees space afterwards. No new pack grows beyond it.
+  // With 0, `bytes_max` applies.
   std::uint64_t bytes_max_in_need = 0;
   // The roots of related stores on this node, the closest first. Their packs and derived indexes are linked if they fit.
   std::vector<std::string> relatives{};
-  // The packs whose links related stores on this node have lost. They count as shared, so that a repair can link them again.
+  // The names of the packs whose hard links related stores on this node have lost. These packs count as shared, so that
+  // a repair can link them again.
   std::set<std::string> lost_by_relatives{};
-  // Ends the work early: Repack() fails with kCancelled, and no harm is done.
+  // A stop request ends the work early. Repack() then fails with kCancelled, and leaves the store intact.
   std::stop_token cancelled{};
-  // Gets a line for each step, without its end.
+  // Repack() calls this with one line for each step, without a newline.
   std::function<void(std::string_view line)> on_step = [](std::string_view) {};
 };
 
 struct RepackReport {
-  std::uint64_t loose_packed = 0;  // Loose objects that moved into a pack.
+  std::uint64_t loose_packed = 0;  // The number of loose objects that moved into a pack.
   std::uint64_t packs_repacked = 0;
-  std::uint64_t objects = 0;  // In the joint pack.
+  std::uint64_t objects = 0;  // The number of objects in the repacked pack.
 };
 
-// The files of a store.
+// StoreFigures counts the files and the objects of a store.
 struct StoreFigures {
   std::uint64_t files = 0;
   std::uint64_t bytes = 0;
   std::uint64_t packs = 0;
-  std::uint64_t objects = 0;        // In packs; one that is in two packs counts twice.
+  // The number of packed objects. An object that is in two packs counts twice.
+  std::uint64_t objects = 0;
   std::uint64_t indexed = 0;        // Objects that the multi-pack index and the bitmap cover.
   std::uint64_t loose_objects = 0;  // The next repack moves them into a pack.
-  std::uint64_t repackable = 0;     // Packs that the next repack joins.
+  std::uint64_t repackable = 0;     // The number of packs that the next repack merges.
 };
 
 }  // namespace quorate::objects

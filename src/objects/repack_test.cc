@@ -1,4 +1,4 @@
-// Housekeeping of a store: what it joins, and what it may remove and when.
+// Housekeeping of a store: what it repacks, and what it may remove and when.
 #include "objects/repack.h"
 
 #include <gtest/gtest.h>
@@ -276,7 +276,7 @@ TEST_P(RepackTest, APackThatTheLogMayInstallAgainStays) {
   ExpectSound(tips_);
 }
 
-// A run that removes dropped objects joins no packs of small pushes, and the index has none of these either. Git refuses
+// A run that removes dropped objects merges no packs of small pushes, and the index has none of these either. Git refuses
 // a bitmap for a commit on top of them.
 TEST_P(RepackTest, ARunThatRemovesDroppedObjectsNeedsNoBitmap) {
   options_.indexed_objects_min = 1;

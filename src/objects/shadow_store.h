@@ -18,28 +18,32 @@
 namespace quorate::objects {
 
 struct ShadowOptions {
-  std::string from;  // The root of the store; absolute. It need not exist.
-  std::string to;    // Absolute and new.
+  std::string from;  // The absolute root of the store, which need not exist.
+  std::string to;    // The absolute path of the shadow, which must not exist yet.
   git::ObjectFormat format = git::ObjectFormat::kSha1;
-  Lsn durable{};  // A power cut may have torn the packs that later entries were flushed to.
+  // A power cut may have torn the packs into which log entries after this one were flushed.
+  Lsn durable{};
 };
 
 struct Shadow {
-  std::vector<std::string> damage{};  // What is wrong with the store's files.
+  std::vector<std::string> damage{};  // Each string describes one fault of the store's files.
   bool is_verified = true;            // Every object is in a pack that matches its checksum.
-  bool knows_removals = true;         // Otherwise unreachable objects may be purged ones.
-  bool knows_origin = true;  // Otherwise the store may be a fork that has inherited objects.
+  // False if the list of dropped objects is unreadable. Unreachable objects may then be purged ones.
+  bool knows_removals = true;
+  // False if the record of the origin is unreadable. The store may then be a fork that has inherited objects.
+  bool knows_origin = true;
 };
 
-// Reads all packs, and rebuilds a lost index. A pack that Git would refuse is replaced by one with its readable objects.
-// The shadow gets neither derived indexes nor LFS files.
+// Creates the shadow. Reads all packs, and rebuilds lost indexes. If Git would refuse a pack, the shadow gets a new
+// pack with its readable objects instead. The shadow gets neither derived indexes nor LFS files.
 Result<Shadow> MakeShadow(const ShadowOptions& options, env::FileSystem& files,
                           env::ChildLauncher& children);
 
 struct SalvagedPack {
   std::vector<git::ObjectId> objects{};
-  std::string
-      loss{};  // How many objects cannot be read, as a sentence. Empty: the header counts no others.
+  // A sentence that states how many objects cannot be read. It is empty if the pack's header counts no more than
+  // `objects`.
+  std::string loss{};
 };
 // Adds the readable objects of a pack to the shadow at `root`. The pack may be damaged, and thin. A store that is open on
 // the shadow may not find them.
@@ -47,7 +51,7 @@ Result<SalvagedPack> SalvageIntoShadow(const std::string& root, git::ObjectForma
                                        std::string_view pack, env::FileSystem& files,
                                        env::ChildLauncher& children);
 
-// For a store whose repository's record is lost.
+// Guesses the object format from the files of a store. Use it when the repository's record is lost.
 git::ObjectFormat GuessFormatOfStore(const std::string& root, env::FileSystem& files);
 
 }  // namespace quorate::objects

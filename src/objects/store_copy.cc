@@ -282,7 +282,7 @@ Status StoreCopy::LinkOldPacks() {
   return Ok();
 }
 
-// Nothing: all files should be copied.
+// Returns nullopt if all files should be copied.
 Result<std::optional<std::string>> StoreCopy::FindMissing(ObjectSource& source) {
   std::vector<std::string> indexes;
   for (const auto& [name, size] : have_) {

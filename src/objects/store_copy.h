@@ -1,18 +1,18 @@
 // StoreCopy fills a new store with all objects of a store on another node.
 //
-// If this node has an older store of the same partition, the new one gets second names for its packs,
-// and only the objects that they lack are sent:
+// If this node has an older store of the same partition, the new store hard-links its packs, and only the objects that
+// those lack are sent:
 //
 //   link the old packs ─► compare names ─► have the others packed ─► copy that pack ─► check its names
 //
-// Objects are compared, not files, because each node joins its packs by itself. All files are copied
-// if there is no older store, or if most is missing. An older store with an object that the other one lacks
-// counts as a relative. The derived indexes come from the same store as the packs (index_copy.h).
+// StoreCopy compares objects, not files, because each node repacks on its own. It copies all files if there is no older
+// store, or if that store lacks most objects. An older store with an object that the source lacks counts as a relative.
+// The derived indexes come from the same store as the packs (index_copy.h).
 //
 // A fork or origin on this node provides the packs that the source has under the same name. If the source has packed
 // the same objects differently, the packs of such relatives take the place of the older store (family_files.h).
 //
-// One thread at a time; calls block.
+// One thread at a time may use a StoreCopy. Calls block.
 #pragma once
 
 #include <cstdint>
@@ -33,30 +33,31 @@
 namespace quorate::objects {
 
 struct StoreCopyOptions {
-  std::string to;  // Where the new store has its objects.
+  std::string to;  // The object directory of the new store.
   git::ObjectFormat format = git::ObjectFormat::kSha1;
-  // The older store, which is sound and outlives the copy. May be null.
+  // The older store, which must be intact and outlive the copy. May be null.
   ObjectStore* old = nullptr;
   // Object directories of related repositories on this node, the closest first.
   std::vector<std::string> relatives{};
   std::function<bool()> cancelled{};
-  // Bytes of the files that are being copied.
+  // StoreCopy calls this with the finished and the total bytes of the files that it is copying.
   std::function<void(std::uint64_t done, std::uint64_t all)> on_progress{};
-  bool checks = true;  // False only for an injected bug.
+  bool checks = true;  // Only an injected bug turns the checks off.
 };
 
 class StoreCopy {
  public:
-  // `files` and `random` outlive it.
+  // `files` and `random` must outlive the StoreCopy.
   StoreCopy(StoreCopyOptions options, env::FileSystem& files, env::Random& random);
 
-  // Afterwards every object of `source` is in the new store, and durable. After an error another call
-  // continues, also with another source of the same partition. Each file is checked while it arrives.
+  // Copies the objects, and checks each file while it arrives. After success every object of `source` is in the new
+  // store, and durable. After an error the next call continues the copy, also from another source of the same
+  // partition.
   //   kCorruption   a file of the source is damaged
   Status Run(ObjectSource& source);
 
   std::uint64_t bytes_copied() const { return copied_; }
-  // Whether the new store has all packs of the older one.
+  // Returns whether the new store has all packs of the older one.
   bool extends_old() const { return extends_old_; }
 
  private:
@@ -86,9 +87,10 @@ class StoreCopy {
   bool extends_old_ = false;
   bool has_surplus_ = false;  // FindMissing() has met an object that the source lacks.
   std::string old_index_offer_;
-  std::map<std::string, std::uint64_t> have_;  // Files that are complete and durable, with sizes.
+  // The sizes of the files that are complete and durable, by name.
+  std::map<std::string, std::uint64_t> have_;
   std::uint64_t copied_ = 0;
-  std::uint64_t done_ = 0;  // Of the files that are being copied.
+  std::uint64_t done_ = 0;  // The finished bytes of the files that are being copied.
   std::uint64_t all_ = 0;
 };
 

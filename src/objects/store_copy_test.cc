@@ -340,7 +340,7 @@ TEST_P(StoreCopyTest, AnObjectThatTheSourceLacksIsNotKept) {
 }
 
 // Random pushes, also to branches that are deleted later or that no reference ever had, while both
-// nodes join their packs at times of their own. At any moment the connection may break.
+// nodes repack at times of their own. At any moment the connection may break.
 TEST_P(StoreCopyTest, RandomStoriesEndComplete) {
   const int stories = 4;
   for (int story = 0; story < stories; ++story) {

@@ -1,4 +1,5 @@
-// Finds a folder of a store that cannot be listed. Its files may still open, but pruning and copies fail.
+// CheckFolders() finds a folder of a store that cannot be listed. The files in such a folder may still open, but
+// pruning and copies fail.
 #pragma once
 
 #include <string>
@@ -8,7 +9,8 @@
 
 namespace quorate::objects {
 
-// Lists the lasting folders of the store at `root`, and returns the first error. An absent folder is none. Blocks.
+// Lists the permanent folders of the store at `root`, and returns the first error. An absent folder is not an error.
+// Blocks.
 Status CheckFolders(env::FileSystem& files, const std::string& root);
 
 }  // namespace quorate::objects

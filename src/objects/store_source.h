@@ -1,4 +1,4 @@
-// One store's objects on their way to the store of another node. StoreCopy is the other side.
+// StoreSource serves the objects of one store to another node, where a StoreCopy receives them.
 #pragma once
 
 #include <cstddef>
@@ -22,36 +22,39 @@
 
 namespace quorate::objects {
 
-// What StoreCopy asks of the other store. Every call can be repeated.
-//   kNotFound   the source is gone. Another one may continue
+// ObjectSource is the interface through which StoreCopy reads the other store. Every call can be repeated.
+//   kNotFound   the source is gone, and the copy may continue from another one
 class ObjectSource {
  public:
   virtual ~ObjectSource() = default;
 
-  // All files of the store with objects.
+  // Returns all files of the store that hold objects.
   virtual const std::vector<StoredFile>& files() const = 0;
 
-  // Compares the objects in packs whose names begin with `first`, `first` + 1 and so on. It may answer
-  // only the first of these ranges, but at least one.
+  // Compare() compares the ids of the packed objects with `others`, range by range (object_names.h). The ranges are
+  // those of the first bytes `first`, `first` + 1 and so on. It may answer only a prefix of these ranges, but answers
+  // at least one.
   struct Comparison {
-    std::uint64_t objects = 0;  // So many there are here.
-    std::string names{};        // Those in groups that differ; raw, in order.
+    std::uint64_t objects = 0;  // The number of objects that the source has in the range.
+    // The source's raw ids in the groups that differ, sorted and concatenated.
+    std::string names{};
   };
   virtual Result<std::vector<Comparison>> Compare(std::uint8_t first,
                                                   std::span<const GroupedNames> others) = 0;
 
-  // Puts these objects into a pack of their own. Returns its two files.
+  // Writes the objects with the raw ids `names` into a new pack, and returns its two files.
   virtual Result<std::vector<StoredFile>> Pack(std::string_view names) = 0;
 
-  // The caller reads these files next, in this order. A source on another node reads them ahead.
+  // Expect() announces that the caller reads these files next, in this order. A source on another node reads them
+  // ahead. A file may have the size kUnknownSize.
   static constexpr std::uint64_t kUnknownSize = UINT64_MAX;
   virtual void Expect(const std::vector<StoredFile>& /*files*/) {}
 
-  // Returns the next bytes of a file, and none at its end.
+  // Returns the next bytes of a file, or an empty string at its end.
   virtual Result<std::string> Read(const std::string& name, std::uint64_t offset) = 0;
 };
 
-// Safe from any thread; calls block.
+// StoreSource is the ObjectSource of a local store. Safe from any thread; calls block.
 class StoreSource final : public ObjectSource {
  public:
   struct Deps {
@@ -60,7 +63,8 @@ class StoreSource final : public ObjectSource {
     env::Random& random;
   };
 
-  // Has all objects that were installed before. `store` outlives it. `cancelled` ends calls early.
+  // Returns a source with all objects that were installed before the call. `store` must outlive the source. A stop
+  // request on `cancelled` ends its calls early.
   static Result<std::unique_ptr<StoreSource>> Open(ObjectStore& store, Deps deps,
                                                    std::stop_token cancelled);
   ~StoreSource() override;
@@ -75,7 +79,7 @@ class StoreSource final : public ObjectSource {
   Result<std::string> ReadRange(const std::string& name, std::uint64_t offset, std::size_t length);
 
  private:
-  // Small files that may change or go at any time, by name.
+  // Records maps the names of small files, which may change or vanish at any time, to their contents.
   using Records = std::map<std::string, std::string, std::less<>>;
 
   StoreSource(ObjectStore& store, Deps deps, std::stop_token cancelled, ObjectStore::GitHold hold,
@@ -85,19 +89,19 @@ class StoreSource final : public ObjectSource {
   const Deps deps_;
   const git::ObjectFormat format_;
   const std::string objects_;
-  const std::string scratch_;  // A folder for packs that were asked for.
+  const std::string scratch_;  // Pack() writes its packs into this folder.
   const std::stop_token cancelled_;
   const ObjectStore::GitHold hold_;
   const std::vector<StoredFile> files_;
-  const Records records_;  // As they were at the beginning.
+  const Records records_;  // The small files as they were when the source was opened.
   const ObjectNames names_;
 
-  Mutex packing_;  // Held while a pack is written.
+  Mutex packing_;  // This mutex is held while a pack is written.
   Mutex mutex_;    // Guards what follows.
-  std::map<Sha256Digest, std::vector<StoredFile>> packed_
-      QUORATE_GUARDED_BY(mutex_);  // By the names that were asked for.
-  std::map<std::string, std::string> paths_
-      QUORATE_GUARDED_BY(mutex_);  // Of files in scratch_, by name.
+  // The files that Pack() has written, by the digest of the requested ids.
+  std::map<Sha256Digest, std::vector<StoredFile>> packed_ QUORATE_GUARDED_BY(mutex_);
+  // The paths of the files in scratch_, by name.
+  std::map<std::string, std::string> paths_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::objects

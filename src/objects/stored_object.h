@@ -1,4 +1,4 @@
-// What readers of a store return without copying. Each keeps the memory that it points into.
+// Readers of a store return these types without copying bytes. Each value keeps alive the memory that it points into.
 #pragma once
 
 #include <cstdint>
@@ -25,12 +25,13 @@ struct SharedObject {
   }
 };
 
-// An object in the form that a pack has.
+// PackedForm is an object in the compressed form in which a pack stores it.
 struct PackedForm {
-  std::string_view stream{};            // A zlib stream.
-  std::uint64_t size = 0;               // Of what it inflates to: the content, or
-  std::optional<git::ObjectId> base{};  // a delta, which applies to this object.
-  // If the stream is in a file: its whole entry, and the CRC-32 that the entry must have.
+  std::string_view stream{};  // A zlib stream.
+  std::uint64_t size = 0;     // The inflated size of `stream`.
+  // If `base` is set, `stream` is a delta on that object. Otherwise it is the object's content.
+  std::optional<git::ObjectId> base{};
+  // If `stream` is in a pack file, `entry` is its whole pack entry, and `crc` is the CRC-32 that the entry must have.
   std::string_view entry{};
   std::uint32_t crc = 0;
   std::shared_ptr<const void> owner{};

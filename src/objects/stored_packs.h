@@ -1,4 +1,4 @@
-// Judges the packs of a store that is not open.
+// These functions decide from the files alone whether a store that is not open needs a repack.
 #pragma once
 
 #include <string>
@@ -9,11 +9,13 @@
 
 namespace quorate::objects {
 
-// Whether a repack of the store at `root` would join packs or renew their index. Reads the first bytes of each index. Blocks.
+// Returns whether a repack of the store at `root` would merge packs or renew their multi-pack index. Reads the first
+// bytes of each index. Blocks.
 Result<bool> GainsByRepack(env::FileSystem& files, const std::string& root,
                            const ObjectStoreOptions& options);
 
-// Whether the store has dropped objects, and a large pack that no other store shares. Reads the same. Blocks.
+// Returns whether the store has dropped objects, and a large pack that no other store shares. Reads the first bytes of
+// each index. Blocks.
 Result<bool> MayEraseAlone(env::FileSystem& files, const std::string& root);
 
 }  // namespace quorate::objects

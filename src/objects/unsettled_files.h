@@ -1,4 +1,5 @@
-// Finds the files of running or failed transfers that may have the bytes of purged objects. A repack does not reach them.
+// FindUnsettledFiles() finds the files of running or failed transfers that may have the bytes of purged objects. A
+// repack does not erase those files.
 #pragma once
 
 #include <set>
@@ -12,14 +13,15 @@
 
 namespace quorate::objects {
 
-// Paths below the root of the store.
+// All paths are relative to the root of the store.
 struct UnsettledFiles {
   std::set<std::string> with_purged;
-  std::set<std::string> unknown;  // Mostly packs that are still arriving, and so have no index.
+  // These files could not be judged. Most are packs that are still arriving, and so have no index.
+  std::set<std::string> unknown;
 };
 
-// Looks at quarantines, staged packs and the parts of LFS files. `purged` are the ids of objects and LFS files. Without
-// any, all these files are `unknown`. Safe from any thread. Blocks.
+// Examines quarantines, staged packs and the parts of LFS files. `purged` has the ids of purged objects and LFS files.
+// If it is empty, all files are reported as `unknown`. Safe from any thread. Blocks.
 Result<UnsettledFiles> FindUnsettledFiles(const ObjectStore& store, env::FileSystem& files,
                                           const std::vector<git::ObjectId>& purged);
 

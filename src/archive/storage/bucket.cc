@@ -36,7 +36,7 @@ Result<pugi::xml_node> ParseAnswer(const std::string& body, std::string_view roo
 // Sends a file in parts, if it is larger than one. Cloudflare R2 demands that all but the last have the same size.
 class Upload {
  public:
-  // `estimate` outlives it.
+  // `estimate` must outlive this object.
   Upload(BucketRequests& requests, std::string key, const Storage::EstimateBytes& estimate)
       : requests_(requests), key_(std::move(key)), estimate_(estimate) {}
 
@@ -208,7 +208,7 @@ class Bucket final : public Storage {
     return !status.empty() && status != "Disabled";
   }
 
-  // The bucket's own rules remove the parts of an upload that nobody finished.
+  // The bucket's own rules remove the parts of an unfinished upload.
   Status RemoveUnfinished(const std::string& /*subfolder*/) override { return Ok(); }
 
   Result<std::vector<ListedFile>> List(const std::string& subfolder,

@@ -1,4 +1,5 @@
-// An archive in an S3-compatible bucket. Works with object lock: no file is written twice.
+// Stores an archive in an S3-compatible bucket. It works with object lock, because no file is
+// written twice.
 #pragma once
 
 #include <chrono>
@@ -22,29 +23,32 @@ struct BucketOptions {
   std::string
       addressing{};  // "path" or "virtual"; empty: "virtual" for AWS, and "path" for other services.
   std::string ca_file{};  // Empty: $AWS_CA_BUNDLE, else the certificate authorities of the machine.
-  // For so long a request is repeated without progress, once the service has answered any.
+  // Requests are retried for this long without progress, once the service has answered any request.
   std::chrono::seconds timeout{2};
-  std::function<void(const Error&)> on_retry{};  // Any thread.
+  // Reports the error before each retry, on any thread.
+  std::function<void(const Error&)> on_retry{};
 };
 
-// For a restore, which a person would have to begin again.
+// The retry timeout of a restore, which an operator would otherwise have to start again.
 inline constexpr std::chrono::minutes kLongTimeout(10);
 
-// Whether a bucket has refused a request or was away. Such an error shows nothing about the files, whatever its code.
+// Returns whether a bucket refused a request or was unreachable. Such an error proves nothing about
+// the files, whatever its code.
 bool IsBucketFailure(const Error& error);
 Error AsBucketFailure(Error error);
 
 // The size of the parts in which a file of about `file_bytes` is uploaded.
 std::uint64_t PartBytesFor(std::uint64_t file_bytes);
 
-// Whether `target` names a bucket: s3://BUCKET or s3://BUCKET/PREFIX.
+// Returns whether `target` names a bucket: s3://BUCKET or s3://BUCKET/PREFIX.
 bool IsBucket(std::string_view target);
 
 // The URL of a bucket at a service, without a final slash. kInvalidArgument: `addressing` or `endpoint` is wrong.
 Result<std::string> UrlOfBucket(const std::string& bucket, std::string endpoint,
                                 const std::string& region, const std::string& addressing);
 
-// `files` outlives it. Requests end early once `cancelled` is. kInvalidArgument: the name or an option is wrong.
+// `files` must outlive the result. Requests end early once a stop is requested on `cancelled`.
+// Fails with kInvalidArgument if the name or an option is wrong.
 Result<std::unique_ptr<Storage>> OpenBucket(const std::string& target, const BucketOptions& options,
                                             env::FileSystem& files, std::stop_token cancelled);
 

@@ -27,11 +27,12 @@ namespace quorate::archive {
 struct Credentials {
   std::string id{};
   std::string secret{};
-  std::string token{};  // Empty: none.
+  // The session token, or empty if there is none.
+  std::string token{};
   std::chrono::system_clock::time_point expires{};
 };
 
-// Empty if it is not set.
+// Returns an empty string if the variable is not set.
 std::string EnvironmentVariable(const char* name);
 
 class BucketCredentials {
@@ -43,15 +44,18 @@ class BucketCredentials {
     std::function<std::string(const char* name)> environment = EnvironmentVariable;
     std::stop_token cancelled{};
   };
-  // `files` outlives it.
+  // `files` must outlive this object.
   BucketCredentials(Options options, env::FileSystem& files)
       : options_(std::move(options)), files_(files) {}
 
-  // kInvalidArgument: there are none, or their source refuses. kUnavailable: it does not answer, or is busy.
+  // Fails with kInvalidArgument if no source has credentials or the source refuses, and with
+  // kUnavailable if the source is busy or does not answer.
   Result<Credentials> Find();
-  // The service calls them expired, so the next Find() renews them.
+  // Drops the cached credentials, so that the next Find() renews them. Call it when the service
+  // reports that they have expired.
   void Forget();
-  // Whether their source has ever answered with a temporary error. It is then not mistyped.
+  // Returns whether the source of the credentials has ever answered with a temporary error, which
+  // shows that its address is not mistyped.
   bool was_busy() const { return was_busy_; }
 
  private:

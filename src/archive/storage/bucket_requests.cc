@@ -27,7 +27,8 @@ constexpr int kExists = 412;
 constexpr int kTooMany = 429;
 constexpr int kBroken = 500;
 constexpr int kNotImplemented = 501;
-// Of an answer that is kept in memory. A page of a listing has 1,000 names of at most 1 KiB.
+// The size limit of an answer that is kept in memory. A page of a listing has 1,000 names of at
+// most 1 KiB.
 constexpr std::size_t kAnswerBytesMax = 16 << 20;
 // Transient errors that have a status of 400 or 409.
 constexpr std::array<std::string_view, 6> kTransientCodes = {

@@ -1,4 +1,5 @@
-// BucketRequests sends single requests to an S3-compatible service, signed by libcurl, and repeats them where that can help.
+// BucketRequests sends single requests to an S3-compatible service, signed by libcurl, and retries
+// them after temporary errors.
 #pragma once
 
 #include <atomic>
@@ -21,17 +22,23 @@ namespace quorate::archive {
 
 struct BucketRequest {
   std::string method;
-  std::string key{};  // Empty: the bucket itself.
-  // In the order of names, as the signature wants them.
+  // The key of the file. An empty key addresses the bucket itself.
+  std::string key{};
+  // The query parameters, sorted by name as the signature requires.
   std::vector<std::pair<std::string, std::string>> query{};
   std::string_view body{};
-  // Gets the bytes of the answer, if that is a good one; without it they are in BucketAnswer.
+  // Receives the body of a successful response. Without a sink, BucketAnswer has the body.
   std::function<Status(std::string_view)> sink{};
-  bool unless_exists = false;  // A file that exists stays as it is, and that is not an error.
-  bool of_upload = false;      // A failure would waste earlier parts, so it has kLongTimeout.
-  bool is_urgent =
-      false;  // A person waits, and can do without the answer: each attempt has five seconds.
-  // How the name of the answer's root element begins. The service may send spaces for minutes, and then an error with a good status.
+  // If true, an existing file stays unchanged, and that is not an error.
+  bool unless_exists = false;
+  // True for a request of a multipart upload. A failure would waste the earlier parts, so the
+  // request is retried for kLongTimeout.
+  bool of_upload = false;
+  // True if a user is waiting and can do without the answer. Each attempt then times out after five
+  // seconds.
+  bool is_urgent = false;
+  // Set for a request whose answer may be late: the expected prefix of the name of its root
+  // element. The service may send spaces for minutes, and then an error under a success status.
   std::string_view late_answer{};
 };
 
@@ -42,18 +49,21 @@ struct BucketAnswer {
 
 class BucketRequests {
  public:
-  // `url` is that of the bucket, and `options` have a region.
+  // `url` is the URL of the bucket. `options` must have a region.
   BucketRequests(std::string url, BucketOptions options, env::FileSystem& files,
                  std::stop_token cancelled);
 
-  // Safe from any thread; blocks. Errors are IsBucketFailure(), except for kNotFound and those of the sink.
-  //   kNotFound          the service itself reports that it has no such file or upload
-  //   kUnavailable       no answer, or one that may be better later
-  //   kInvalidArgument   the service refuses: the credentials are wrong or the bucket does not exist, say
+  // Safe from any thread; blocks. IsBucketFailure() holds for all errors except kNotFound and the
+  // errors of the sink.
+  // - kNotFound: the service itself reports that it has no such file or upload.
+  // - kUnavailable: the service did not answer, or reported a temporary error.
+  // - kInvalidArgument: the service refuses, for example because the credentials are wrong or the
+  //   bucket does not exist.
   Result<BucketAnswer> Send(const BucketRequest& request);
 
  private:
-  // What the attempts of one request have passed to its sink.
+  // The number of bytes that all attempts of one request have passed to its sink, and the sink's
+  // last result.
   struct Passed {
     std::uint64_t bytes = 0;
     Status taken{};
@@ -69,9 +79,11 @@ class BucketRequests {
   const std::stop_token cancelled_;
   BucketCredentials credentials_;
   http_client::HttpClient client_;
-  http_client::HttpClient slow_client_;  // For late answers.
+  // Sends the requests that set `late_answer`.
+  http_client::HttpClient slow_client_;
   http_client::HttpClient urgent_client_;
-  std::atomic<bool> has_answered_{false};     // Until then the endpoint may be mistyped.
+  // Until the service has answered once, the endpoint may be mistyped.
+  std::atomic<bool> has_answered_{false};
   std::atomic<bool> knows_conditions_{true};  // Some services do not implement If-None-Match.
 };
 

@@ -1,5 +1,6 @@
-// Cipher encrypts the files of an archive with AES-256-GCM, in pieces, so that memory is bounded and nobody can
-// change, shorten or swap a file. docs/formats/archive.md.
+// Cipher encrypts the files of an archive with AES-256-GCM. It works in pieces, so memory is
+// bounded. Decryption detects a file that was changed, truncated or swapped with another one. See
+// docs/formats/archive.md.
 #pragma once
 
 #include <cstdint>
@@ -15,21 +16,23 @@ class Cipher {
  public:
   using Sink = std::function<Status(std::string_view bytes)>;
 
-  // `text` is that of a key file: 64 hexadecimal digits, as `openssl rand -hex 32` prints them.
+  // `text` is the contents of a key file: 64 hexadecimal digits, as `openssl rand -hex 32` prints
+  // them.
   static Result<Cipher> FromText(std::string_view text);
 
-  // Differs for each key, and does not tell it.
+  // Returns a value that identifies the key without revealing it.
   std::string Fingerprint(const std::string& archive_id) const;
 
-  // Stands for `text` in the name of a file, without revealing it. 64 hexadecimal digits.
+  // Returns 64 hexadecimal digits that represent `text` in a file name without revealing it.
   std::string Disguise(std::string_view text) const;
 
-  // One file. `name` is that within the archive; reading it needs the same.
+  // Encrypts one file. `name` is its path within the archive, and decryption needs the same name.
   class Encryption {
    public:
     Encryption(const Cipher& cipher, std::string name, Sink sink);
     Status Write(std::string_view bytes);
-    Status Finish();  // Once, at the end.
+    // Call it once, after the last Write().
+    Status Finish();
 
    private:
     Status Seal(bool last);
@@ -42,10 +45,10 @@ class Cipher {
     std::string plain_;
   };
 
-  // kCorruption: the file was changed, or has another key.
+  // Decrypts one file. Calls fail with kCorruption if the file was changed or has another key.
   class Decryption {
    public:
-    // With kPassesOn, the sink also gets the pieces that were changed, whose bytes nothing authenticates.
+    // With kPassesOn, the sink also receives the pieces that fail authentication.
     enum class OnDamage : std::uint8_t { kFails, kPassesOn };
     Decryption(const Cipher& cipher, std::string name, Sink sink,
                OnDamage on_damage = OnDamage::kFails)
@@ -60,7 +63,8 @@ class Cipher {
     const std::string name_;
     const Sink sink_;
     const OnDamage on_damage_;
-    std::string key_;  // Empty until the begin of the file is there.
+    // The key of this file. It is empty until the file's header has arrived.
+    std::string key_;
     std::uint64_t pieces_ = 0;
     std::string sealed_;
   };

@@ -1,8 +1,9 @@
-// Folder keeps the files of an archive in a folder. Errors are those of env::FileSystem. All files and subfolders are closed to
-// other accounts. The folder itself keeps its mode, because it may be a mount point.
+// Folder stores the files of an archive in a directory, and fails like env::FileSystem. All files
+// and subfolders are inaccessible to other accounts. The directory itself keeps its mode, because
+// it may be a mount point.
 //
-// A call of the file system may never return, as on an NFS mount whose server is gone. With a stop token each call runs on
-// a thread of its own, which a stop leaves behind.
+// A file system call may never return, as on an NFS mount whose server is gone. With a stop token,
+// each call therefore runs on its own thread, which is abandoned when a stop is requested.
 #pragma once
 
 #include <atomic>
@@ -20,7 +21,8 @@ namespace quorate::archive {
 
 class Folder final : public Storage {
  public:
-  // `files` outlives it; with `cancelled` it must live as long as the process. `writer` names this one among all that write.
+  // `files` must outlive this object, and with `cancelled` it must live as long as the process.
+  // `writer` distinguishes the unfinished files of this writer from those of other writers.
   Folder(std::string path, env::FileSystem& files, std::string writer = "",
          std::stop_token cancelled = {})
       : path_(std::move(path)),
@@ -39,7 +41,8 @@ class Folder final : public Storage {
   std::string PathOf(std::string_view name) const {
     return name.empty() ? path_ : path_ + "/" + std::string(name);
   }
-  // `call` gets the file system, and owns all else that it uses.
+  // Passes the file system to `call`. The call may be abandoned, so it must own everything else
+  // that it uses.
   template <class Call>
   auto Run(Call call) const -> decltype(call(std::declval<env::FileSystem&>()));
   Status Fill(const std::string& part, const std::function<Status(const Append&)>& write);

@@ -1,9 +1,11 @@
-// Storage is where the files of an archive are: a folder (folder.h) or a bucket (bucket.h).
+// Storage holds the files of an archive. It is a folder (folder.h) or a bucket (bucket.h).
 //
-// Files appear whole and never change. Names have slashes. Safe from any thread; calls block.
-//   kNotFound          there is no such file or folder
-//   kUnavailable       it cannot be reached now
-//   kInvalidArgument   it refuses: the credentials are wrong or the bucket does not exist, say
+// Files appear atomically and never change. Names may contain slashes. Safe from any thread; calls
+// block, and fail with these codes:
+// - kNotFound: there is no such file or folder.
+// - kUnavailable: the storage cannot be reached now.
+// - kInvalidArgument: the storage refuses, for example because the credentials are wrong or the
+//   bucket does not exist.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +19,8 @@
 namespace quorate::archive {
 
 struct ListedFile {
-  std::string name;  // Also of a subfolder.
+  // The name of a file or a subfolder.
+  std::string name;
   std::uint64_t bytes = 0;
 };
 
@@ -25,36 +28,42 @@ class Storage {
  public:
   virtual ~Storage() = default;
 
-  // Where it is: "/mnt/backup", "s3://backups/quorate".
+  // Returns the location of the storage, such as "/mnt/backup" or "s3://backups/quorate".
   virtual const std::string& address() const = 0;
 
   using Append = std::function<Status(std::string_view bytes)>;
-  // Passes a writer to `write`. The file appears under its name, durable, when that returns Ok. If a file of that name
-  // exists, it stays as it is, and that is not an error: an earlier attempt or another node has written the same.
+  // Calls `write` with a function that appends to the new file. If `write` returns Ok, the file is
+  // made durable and appears under its name. An existing file of that name stays unchanged. That is
+  // not an error, because an earlier attempt or another node has written the same contents.
   virtual Status Write(const std::string& name,
                        const std::function<Status(const Append&)>& write) = 0;
-  // The same for a file that may have more than 100 GiB. `estimate` returns about how many bytes it has at most. Only a
-  // storage that needs the size in advance calls it, and not for a small file.
+  // WriteLarge() is Write() for a file that may exceed 100 GiB. `estimate` returns an approximate
+  // upper bound of its size. A storage calls `estimate` only if it needs the size in advance, and
+  // never for a small file.
   using EstimateBytes = std::function<Result<std::uint64_t>()>;
   virtual Status WriteLarge(const std::string& name, const EstimateBytes& /*estimate*/,
                             const std::function<Status(const Append&)>& write) {
     return Write(name, write);
   }
 
-  // In pieces.
+  // Passes the file to `sink` in pieces.
   virtual Status Read(const std::string& name, const Append& sink) const = 0;
 
-  // The file need not exist.
+  // Removes a file. A missing file is not an error.
   virtual Status Remove(const std::string& name) = 0;
-  // Whether the bytes of a removed file may stay, as in a bucket with versioning. Waits only for seconds.
+  // Returns whether the storage may keep the bytes of a removed file, as a bucket with versioning
+  // does. The call waits only for seconds.
   virtual Result<bool> KeepsVersions() const { return false; }
-  // What this writer left there when it ended within Write(). REQUIRES: it writes nothing there now.
+  // Removes the partial files that this writer left in `subfolder` when it died during Write().
+  // REQUIRES: this writer is not writing there now.
   virtual Status RemoveUnfinished(const std::string& subfolder) = 0;
 
   enum class Sizes : std::uint8_t { kOmitted, kWanted };
-  // A subfolder, sorted; nothing if it does not exist. The topmost one is "", and must exist.
+  // Lists a subfolder in sorted order. A missing subfolder gives an empty list. The top folder is
+  // "", and must exist.
   virtual Result<std::vector<ListedFile>> List(const std::string& subfolder, Sizes sizes) const = 0;
-  // The same without sizes. It may leave out the names up to `after`, if that saves requests.
+  // Lists a subfolder like List(), without sizes. It may omit the names up to `after` if that saves
+  // requests.
   virtual Result<std::vector<ListedFile>> ListAfter(const std::string& subfolder,
                                                     const std::string& /*after*/) const {
     return List(subfolder, Sizes::kOmitted);

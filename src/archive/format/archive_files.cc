@@ -107,7 +107,7 @@ Result<std::string> ArchiveFiles::CheckId(std::string_view text) const {
   return id;
 }
 
-// Without encryption, so that somebody who lacks the key is told.
+// This file is not encrypted, so that a reader without the key gets a clear error.
 Status ArchiveFiles::WriteId(const std::string& id) {
   const std::string text =
       cipher_ ? fmt::format("quorate archive {} {} {}\n", kEncrypted, id, cipher_->Fingerprint(id))

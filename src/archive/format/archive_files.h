@@ -1,7 +1,8 @@
-// ArchiveFiles is an archive as its writers and readers see it: files, encrypted if it has a key, and an id.
+// ArchiveFiles gives writers and readers access to the id and the files of an archive. It encrypts
+// the files if the archive has a key.
 //
-// Safe from any thread; calls block. Errors are those of its Storage, except that a file which is missing or cannot be
-// read is kCorruption, with its name.
+// Safe from any thread; calls block. Calls fail like Storage, except that a missing or unreadable
+// file gives kCorruption with the file's name.
 #pragma once
 
 #include <functional>
@@ -22,8 +23,9 @@
 namespace quorate::archive {
 
 struct ArchivePlace {
-  std::string target{};    // A folder, or s3://BUCKET/PREFIX.
-  std::string key_file{};  // Cipher::FromText(); empty: it is not encrypted.
+  std::string target{};  // A folder, or s3://BUCKET/PREFIX.
+  // The file with the key (Cipher::FromText()), or empty if the archive is not encrypted.
+  std::string key_file{};
   BucketOptions bucket{};
 };
 
@@ -31,8 +33,8 @@ class ArchiveFiles {
  public:
   using Append = Storage::Append;
 
-  // Does not look whether there is an archive. Folder describes `files`, `writer` and `cancelled`.
-  // kInvalidArgument: no archive can be there, or the key is none.
+  // Opens `place` without checking that an archive exists there. folder.h describes `files`,
+  // `writer` and `cancelled`. Fails with kInvalidArgument if the target or the key is malformed.
   static Result<ArchiveFiles> Open(const ArchivePlace& place, env::FileSystem& files,
                                    std::string writer = "", std::stop_token cancelled = {});
   explicit ArchiveFiles(std::unique_ptr<Storage> storage,
@@ -42,26 +44,30 @@ class ArchiveFiles {
   const std::string& address() const { return storage_->address(); }
   bool is_encrypted() const { return cipher_.has_value(); }
 
-  // The id of the archive here; empty: there is none yet. kInvalidArgument: there are other files, the archive was
-  // written by a newer release, or has another key.
+  // Returns the id of the archive, or an empty string if there is no archive yet. Fails with
+  // kInvalidArgument if the target has other files, or the archive was written by a newer release
+  // or has another key.
   Result<std::string> ReadId() const;
-  // Before a reader accepts damage: a lost mount or the page of a proxy lets every file look damaged. kUnavailable.
+  // Fails with kUnavailable unless the archive's id can be read. A reader calls this before it
+  // reports damage, because a lost mount or the error page of a proxy makes every file look
+  // damaged.
   Status CheckIsThere() const;
   Status WriteId(const std::string& id);
 
-  // Names the copies of an LFS file. The id would show what an encrypted archive has.
+  // Returns the name stem of the copies of an LFS file. An encrypted archive disguises the id,
+  // which would reveal its contents.
   std::string StemOf(const Sha256Digest& id) const {
     return cipher_ ? cipher_->Disguise(id.ToHex()) : id.ToHex();
   }
 
-  // As in Storage.
+  // The following methods work like the methods of Storage with the same names.
   Status Write(const std::string& name, const std::function<Status(const Append&)>& write);
   Status WriteLarge(const std::string& name, const Storage::EstimateBytes& estimate,
                     const std::function<Status(const Append&)>& write);
   Status Read(const std::string& name, const Append& sink) const;
   Result<std::string> Read(const std::string& name) const;
-  // For a rescue after Read() has failed: a wrong byte of an encrypted file is one wrong byte of the result. Nothing
-  // authenticates that result.
+  // Salvages a file after Read() has failed. One wrong byte of an encrypted file gives one wrong
+  // byte of the result. The result is not authenticated.
   Status ReadUnauthenticated(const std::string& name, const Append& sink) const;
   Status Write(const std::string& name, std::string_view bytes) {
     return Write(name, [bytes](const Append& append) { return append(bytes); });
@@ -89,7 +95,7 @@ class ArchiveFiles {
   std::optional<Cipher> cipher_;
 };
 
-// kCorruption, with the name of the file.
+// Returns a kCorruption error that names the file.
 Error Damaged(std::string_view file, std::string_view what);
 
 }  // namespace quorate::archive

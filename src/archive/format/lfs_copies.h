@@ -25,9 +25,11 @@
 namespace quorate::archive {
 
 struct LfsCopy {
-  std::string stem{};  // ArchiveFiles::StemOf() the id.
+  // ArchiveFiles::StemOf() of the LFS file's id.
+  std::string stem{};
   std::uint32_t number = 1;
-  std::uint64_t bytes = 0;  // Not part of the path: if the listing has sizes.
+  // The size of the copy, if the listing had sizes. It is not part of the path.
+  std::uint64_t bytes = 0;
 
   std::string path() const;
   // `name` is the last part of a path.
@@ -40,13 +42,14 @@ Result<std::vector<std::string>> ListLfsFolders(const ArchiveFiles& files);
 Result<std::vector<LfsCopy>> ListLfsCopies(const ArchiveFiles& files, const std::string& folder,
                                            Storage::Sizes sizes = Storage::Sizes::kOmitted);
 
-// Passes each id to `visit` with its copies, which may be none. Lists each subfolder once.
+// FindLfsCopies() passes each id to `visit` with its copies, which may be none. It lists each
+// subfolder once.
 using OnLfsCopies =
     std::function<Status(const Sha256Digest& id, const std::vector<LfsCopy>& copies)>;
 Status FindLfsCopies(const ArchiveFiles& files, const std::set<Sha256Digest>& ids,
                      const OnLfsCopies& visit);
 
-// Reads a copy and hashes it. kCorruption: it is missing, or has other bytes.
+// Reads a copy and hashes it. Fails with kCorruption if the copy is missing or has other bytes.
 Status CheckLfsCopy(const ArchiveFiles& files, const LfsCopy& copy);
 
 // The files that the changes of a segment add, except those that it lacks.
@@ -61,10 +64,12 @@ Result<std::string> WriteMark(ArchiveFiles& files, const std::vector<ListedFile>
                               std::int64_t running_seconds);
 // The paths of the copies that any mark lists.
 Result<std::set<std::string>> ReadMarks(const ArchiveFiles& files);
-// A mark with a much later running time, as from before a restore, gets the present one, and goes when that is old.
+// Removes the marks that are older than `age` in running time. A mark that is more than `age`
+// ahead, as after a restore, gets the present running time and ages from there.
 Status RemoveOldMarks(ArchiveFiles& files, std::int64_t running_seconds, std::chrono::seconds age);
 
-// What this writer left below lfs/ when it ended within a copy. REQUIRES: it writes nothing there now.
+// Removes the partial copies that this writer left below lfs/ when it died. REQUIRES: this writer
+// is not writing there now.
 Status RemoveUnfinishedLfsCopies(ArchiveFiles& files);
 
 }  // namespace quorate::archive

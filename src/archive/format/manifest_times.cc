@@ -120,7 +120,7 @@ class TimelineDater {
     return behind.fits && behind.edge < shown_.size() ? behind.edge : 0;
   }
 
-  // Whether the whole error can lie in a gap before the file `i`. A file with all keys follows each start, and each step that
+  // Returns whether the whole error can lie in a gap before the file `i`. A file with all keys follows each start, and each step that
   // the writer notices. An old archive has no files for such steps.
   bool MayHideError(std::size_t i, std::int64_t gap, const Descent& descent) const {
     const bool is_heartbeat = gap >= kHeartbeatMicros && RepeatsEntry(i);
@@ -197,7 +197,7 @@ class TimelineDater {
     return behind;
   }
 
-  // Whether the time goes back again after the leap at `edge`, and then passes `top` for good without a correction. That leap
+  // Returns whether the time goes back again after the leap at `edge`, and then passes `top` for good without a correction. That leap
   // was then the same error again.
   bool IsRepeated(const Descent& descent, const Explanation& ahead, std::size_t edge) const {
     const auto passed = static_cast<std::size_t>(
@@ -314,9 +314,10 @@ class TimelineDater {
   const std::int64_t now_;
   ManifestTimes& times_;
   std::vector<std::int64_t> shown_;
-  std::vector<std::int64_t> least_from_;  // Of each file and all later ones.
-  std::vector<std::size_t> right_;        // Ascending.
-  std::size_t settled_ = 0;               // The position in `right_` of the last correction.
+  // For each file, the earliest time among it and all later files.
+  std::vector<std::int64_t> least_from_;
+  std::vector<std::size_t> right_;  // Ascending.
+  std::size_t settled_ = 0;         // The position in `right_` of the last correction.
 };
 
 }  // namespace

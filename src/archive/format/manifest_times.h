@@ -1,7 +1,8 @@
-// When the files below server/ were written, also if a clock was wrong. docs/formats/archive.md#wrong-clocks.
+// Determines when the manifests (the files below server/) were written, even if a clock was wrong.
+// See docs/formats/archive.md#wrong-clocks.
 //
-// Their order is that of their entries, so a time that goes back shows a wrong clock. Only the names are used.
-// Times are in microseconds since 1970.
+// Manifests are ordered by their log entries, so a time that goes back reveals a wrong clock. The
+// code uses only the file names. Times are in microseconds since 1970.
 #pragma once
 
 #include <chrono>
@@ -15,18 +16,19 @@ namespace quorate::archive {
 
 struct ManifestFileName;
 
-// A clock that is wrong by less is taken at its word.
+// Clock errors below this size are ignored.
 inline constexpr std::int64_t kClockSlack =
     std::chrono::microseconds(env::WallClock::kAheadMax).count();
-// An error of this size may escape all witnesses, because a position waits for its manifest.
+// A clock error up to this size may go undetected, because a position reaches the manifest with a
+// delay.
 inline constexpr std::int64_t kClockErrorUnseenMax = 3 * kClockSlack;
-// A running server writes a manifest at least so often.
+// A running server writes a manifest at least once in this interval.
 inline constexpr std::chrono::hours kHeartbeat(1);
 // A longer gap between two manifests is a leap: a stop, a pause of the machine, or a step of the clock.
 inline constexpr std::int64_t kRunningGapMax =
     std::chrono::microseconds(kHeartbeat).count() + kClockSlack;
 
-// When something happened.
+// The interval within which an event happened.
 struct TimeSpan {
   std::int64_t earliest = 0;
   std::int64_t latest = 0;
@@ -40,17 +42,20 @@ struct ClockFault {
   TimeSpan lasted{};
   TimeSpan shown{};
 
-  // When that clock showed `time`. Nothing: it did not.
+  // Returns the true time at which the wrong clock showed `time`, or nullopt if it never did.
   std::optional<TimeSpan> Place(std::int64_t time) const;
 };
 
-// For advice: a moment just beside the span of one change would fail for the next change of the same fault.
+// Extends `span` over the faults that it overlaps. Error messages use the result to suggest a
+// moment, because a moment just outside the span of one change would fail on the next change of the
+// same fault.
 TimeSpan WidenToFaults(TimeSpan span, const std::vector<ClockFault>& faults);
 
 struct ManifestTimes {
-  std::vector<TimeSpan> files{};  // One for each name. A single time, unless the clock was wrong.
+  // The time of writing for each name. A span is a single time unless the clock was wrong.
+  std::vector<TimeSpan> files{};
   std::vector<ClockFault> faults{};
-  // The times of the files are only a guess for the moments within these.
+  // The times in `files` are only a guess for the moments within these spans.
   std::vector<TimeSpan> doubts{};
 
   std::optional<TimeSpan> FindDoubt(std::int64_t moment) const;

@@ -1,4 +1,5 @@
-// The folder of one partition in an archive. Calls block, and fail like ArchiveFiles.
+// Lists and reads the folder of one partition in an archive. Calls block, and fail like
+// ArchiveFiles.
 #pragma once
 
 #include <cstddef>
@@ -17,9 +18,9 @@
 
 namespace quorate::archive {
 
-// With a final slash.
+// Returns the path of the partition's folder, with a final slash.
 std::string FolderOf(PartitionId partition);
-// All that have a folder.
+// Returns all partitions that have a folder, in ascending order.
 Result<std::vector<PartitionId>> ListPartitions(const ArchiveFiles& files);
 
 // The segments of each timeline, without their packs and claims.
@@ -27,7 +28,7 @@ using Timelines = std::map<std::uint32_t, std::vector<SegmentName>>;
 Result<Timelines> ListTimelines(const ArchiveFiles& files, PartitionId partition,
                                 Storage::Sizes sizes = Storage::Sizes::kOmitted);
 
-// Of the newest timeline.
+// Returns the chain of the newest timeline.
 Result<SegmentChain> ListChain(const ArchiveFiles& files, PartitionId partition,
                                Storage::Sizes sizes = Storage::Sizes::kOmitted);
 
@@ -35,23 +36,26 @@ Timelines TimelinesOf(const std::vector<ListedFile>& folder);
 
 struct StoredSegment {
   Segment segment;
-  Predecessor link;  // For a segment that follows it.
+  // The link by which a following segment refers to this one.
+  Predecessor link;
   std::size_t file_bytes = 0;
 };
-// It has at least one change. kCorruption also if its contents do not fit its name.
+// Reads a segment, which always has at least one change. Fails with kCorruption if the file is
+// missing or damaged, or its contents do not match its name.
 Result<StoredSegment> ReadSegment(const ArchiveFiles& files, PartitionId partition,
                                   const SegmentName& name);
-// One of the newest that can be read. Nothing: all that were tried are damaged.
+// Returns the newest readable segment among `names`. It tries only the newest few, and returns
+// nullopt if these are all damaged.
 Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, PartitionId partition,
                                               std::vector<SegmentName> names);
-// It has the first change that the archive has of a timeline. REQUIRES: there are segments.
+// Reads the segment with the first archived change of a timeline. REQUIRES: `names` is not empty.
 Result<Segment> ReadFirstSegment(const ArchiveFiles& files, PartitionId partition,
                                  const std::vector<SegmentName>& names);
 
-// Passes a pack on while it is read, and compares its digest at the end.
+// Streams a pack to `sink`, and verifies its digest at the end.
 Status ReadPack(const ArchiveFiles& files, const SharedPack& pack,
                 const ArchiveFiles::Append& sink);
-// REQUIRES: it has one.
+// REQUIRES: the segment has a pack.
 SharedPack PackOf(PartitionId partition, const Segment& segment);
 
 }  // namespace quorate::archive

@@ -1,8 +1,10 @@
-// SegmentChain has the fewest segments that lead from the newest base of a timeline, or its first change, to the last.
+// SegmentChain holds the fewest segments that lead from the newest base of a timeline, or from its
+// first change, to its last change.
 //
-// Each push may leave a segment, and a restore must not read a million of them. So when a chain is long, its last
-// segments are written once more, as one. A joint segment is at least twice as large as each of its parts, so every byte is
-// written again only a few times. The small segments stay, and lead to the moments in between.
+// Each push may leave a segment, and a restore must not read a million of them. So when a chain is
+// long, the writer merges its last segments into a new one. A merged segment is at least twice as
+// large as each of its parts, so every byte is rewritten only a few times. The small segments stay,
+// and allow a restore to the moments in between.
 #pragma once
 
 #include <cstddef>
@@ -20,33 +22,36 @@ class SegmentChain {
   static constexpr std::size_t kLengthMax = 64;
 
   SegmentChain() = default;
-  // Of one timeline. Ends where a segment is missing.
+  // `segments` must belong to one timeline. The chain ends where a segment is missing.
   explicit SegmentChain(std::vector<SegmentName> segments);
 
   void Add(const SegmentName& segment);
 
-  // Of the last change; 0 if there is none.
+  // Returns the LSN of the last change, or 0 if the chain is empty.
   Lsn end() const { return chain_.empty() ? Lsn{} : chain_.back().range.last; }
   std::size_t size() const { return chain_.size(); }
   const std::vector<SegmentName>& segments() const { return chain_; }
-  // With which of segments() a joint one up to the end should begin; nothing: the chain is short.
+  // Returns the index in segments() from which the rest of the chain should be merged, or nullopt
+  // if the chain is short or no merge is suitable.
   std::optional<std::size_t> BeginOfMerge() const;
 
  private:
   std::vector<SegmentName> chain_;
 };
 
-// Routes says in which order a reader should try the segments of one timeline.
+// Routes determines the order in which a reader should try the segments of one timeline.
 //
-// A segment that overlaps what the reader has is a last resort. Segments of format 1 leave out the values whose objects
-// were removed meanwhile, so two of their segments can disagree on one entry. Each fits the one after which it was begun.
+// A segment that overlaps what the reader already has is a last resort. Segments of format 1 omit
+// the values whose objects were removed meanwhile, so two of them can disagree on one entry. Each
+// is consistent with the segment after which it was begun.
 class Routes {
  public:
   explicit Routes(std::vector<SegmentName> segments);
 
-  // Those that continue after `at`, the best one first. Bases follow, the oldest one first.
+  // Returns the segments that continue after `at`, the best one first. The later bases follow them,
+  // the oldest one first.
   std::vector<SegmentName> From(Lsn at) const;
-  // How far segments lead from `at` without an overlap or a base.
+  // Returns the last LSN that segments reach from `at` without an overlap or a base.
   Lsn Reach(Lsn at) const;
   Lsn last() const { return last_; }
 
@@ -57,8 +62,10 @@ class Routes {
   };
   Way WayFrom(Lsn at) const;
 
-  std::vector<SegmentName> segments_;  // By their beginning.
-  std::vector<SegmentName> bases_;     // By their end.
+  // Sorted by the beginning of their ranges.
+  std::vector<SegmentName> segments_;
+  // Sorted by the end of their ranges.
+  std::vector<SegmentName> bases_;
   std::map<Lsn, Way> ways_;
   Lsn last_;
 };

@@ -35,7 +35,7 @@ bool IsKnownServerLine(const std::optional<std::string>& line) {
   return false;
 }
 
-// Whether the record says where a webhook or script starts or stands.
+// Returns whether the record says where a webhook or script starts or stands.
 bool HasHookPosition(std::string_view key, std::string_view value) {
   if (key.starts_with("webhook/")) {
     const Result<access::Webhook> webhook = access::DecodeWebhook(value);
@@ -89,7 +89,7 @@ std::string FirstLineOf(const ManifestFile& file) {
 // Takes a file in pieces, and holds only the keys that its caller keeps.
 class ManifestParser {
  public:
-  // Both outlive it.
+  // Both arguments must outlive this object.
   ManifestParser(const ManifestFileName& name, const RecordFilter& keeps)
       : name_(name), keeps_(keeps) {}
 

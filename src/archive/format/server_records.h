@@ -1,4 +1,4 @@
-// The keys of the meta partition in an archive: which repositories there are, who may use them, and how far each is
+// The keys of the meta partition in an archive: which repositories there are, which users may use them, and how far each is
 // archived (positions.h). These files are the archive's manifest.
 //
 // Some files have all keys, the others what has changed since the file that they follow. docs/formats/archive.md.
@@ -33,89 +33,106 @@ inline constexpr std::string_view kCopyKeys = "copy-of/";
 
 inline constexpr std::int64_t kLatest = std::numeric_limits<std::int64_t>::max();
 inline constexpr std::string_view kRepositoryKeys = "repository/";
-// When its value changes, the leader of the meta partition writes a file with all keys.
+// When the value of this key changes, the leader of the meta partition writes a file with all keys.
 inline constexpr const char* kRewriteManifestKey = "archive/rewrite-manifest";
 
 using ServerRecords = std::map<std::string, std::string>;
-// The new value of each key that has changed; nothing: it was removed.
+// The new value of each changed key, or nullopt if the key was removed.
 using RecordChanges = std::map<std::string, std::optional<std::string>>;
 
-// Which keys a reader keeps. The others count as absent. Null: it keeps all.
+// Selects the keys that a reader keeps. Other keys count as absent. A null filter keeps all keys.
 using RecordFilter = std::function<bool(std::string_view key, std::string_view value)>;
 
-// Keys as the lines of a file, which take less than half the memory of a map.
+// PackedRecords stores keys as the lines of a manifest, which take less than half the memory of a
+// map.
 class PackedRecords {
  public:
-  // REQUIRES: it lacks the key.
+  // REQUIRES: `key` has not been added before.
   void Add(std::string_view key, std::string_view value);
   ServerRecords Unpack() const;
 
   const std::vector<std::string>& pieces() const { return pieces_; }
   std::size_t size() const { return size_; }
-  // The lowest number of a manifest that may have these keys, or 0 without keys.
+  // Returns the lowest manifest format that may contain these keys, or 0 without keys.
   int format() const { return format_; }
 
  private:
-  std::vector<std::string> pieces_;  // Of whole lines.
+  // Each piece consists of whole lines.
+  std::vector<std::string> pieces_;
   std::size_t size_ = 0;
   int format_ = 0;
 };
 
-// The keys of nodes are none, because they belong to one cluster.
+// Returns whether manifests copy this key. They omit keys that belong to one cluster, such as the
+// keys of nodes.
 bool IsManifestKey(std::string_view key);
 RecordChanges Difference(const ServerRecords& before, const ServerRecords& after);
 
-// A leader writes all keys at least so often.
+// A leader writes all keys at least once in this interval.
 inline constexpr std::chrono::hours kAllEvery(24);
-// A listing from so long ago has a file with all keys of a server that has been running.
+// A listing that reaches this far back includes a file with all keys, if the server has been
+// running.
 inline constexpr std::chrono::hours kRecentListing = kAllEvery + 3 * kHeartbeat;
 
 struct ManifestFileName {
-  std::int64_t unix_micros = 0;  // When the keys had these values.
+  // The time at which the keys had these values.
+  std::int64_t unix_micros = 0;
   Lsn lsn{};
   bool all = false;
   std::uint32_t timeline = 1;
-  std::string digest{};  // Empty: the file has format 1.
+  // Empty for a file of format 1.
+  std::string digest{};
 
   std::string ToString() const;
   std::string path() const { return "server/" + ToString(); }
   static std::optional<ManifestFileName> Parse(std::string_view text);
 };
 
-// How far the cluster had come when it noted a file.
+// The cluster's running time when it captured the keys of a manifest.
 struct ClusterProgress {
   std::chrono::microseconds running_time{};  // cluster::RunningTime::Estimate()
 };
 
 struct ManifestFile {
   RecordChanges changes{};
-  std::shared_ptr<const PackedRecords> packed{};  // Precedes `changes`. Only writers set it.
-  // False: the file was read in format 1, which has none of the following. Writers ignore this member.
+  // These keys are applied before `changes`. Only writers set this member.
+  std::shared_ptr<const PackedRecords> packed{};
+  // False if the file was read in format 1, which has none of the following members. Writers ignore
+  // this member.
   bool is_manifest = true;
-  std::string cluster{};  // Its id. A recovery makes a new one.
+  // The id of the cluster. A recovery creates a new id.
+  std::string cluster{};
   Predecessor follows{};
-  std::int64_t keep_seconds = 0;  // The writer's retention time; 0: for ever.
-  std::uint64_t begins_term =
-      0;  // Not 0: the first file of a leader. The last ones of the leader before may be lacking.
-  std::optional<ClusterProgress> progress{};  // From cluster version 7 on.
+  // The writer's retention time, or 0 if it keeps everything.
+  std::int64_t keep_seconds = 0;
+  // The term, if this is the first file of a leader, and otherwise 0. The last files of the
+  // previous leader may be missing.
+  std::uint64_t begins_term = 0;
+  // Set from cluster version 7 on.
+  std::optional<ClusterProgress> progress{};
 
   std::size_t CountKeys() const { return changes.size() + (packed ? packed->size() : 0); }
   void ApplyTo(ServerRecords& records) const;
 };
 
-// By timeline, and then in the order of their entries, because the clocks of leaders differ.
+// Orders manifests by timeline and then by log entry, because the clocks of leaders differ.
 bool IsOrderedBefore(const ManifestFileName& one, const ManifestFileName& other);
-// In that order, without the files before a time, except those that WriteSetBack() points to.
+// Lists the manifests in the order of IsOrderedBefore(). Omits the files dated before
+// `from_unix_micros`, except those that WriteSetBack() points to.
 Result<std::vector<ManifestFileName>> ListManifestFiles(const ArchiveFiles& files,
                                                         std::int64_t from_unix_micros = 0);
-// The same from about a day before a time, and at least from a file with all keys. Its cost does not grow with the archive's
-// age. In an old archive without those pointers, it misses the files that were written with a clock that was further behind.
+// Lists the manifests from about a day before `unix_micros`, reaching back at least to a file with
+// all keys. The cost does not grow with the archive's age. In an old archive without the pointers
+// of WriteSetBack(), the listing misses files that were written with a clock that was further
+// behind.
 Result<std::vector<ManifestFileName>> ListRecentManifestFiles(const ArchiveFiles& files,
                                                               std::int64_t unix_micros);
-// For a file that is dated before an earlier one: writes an empty file that points to it, and is listed after all others.
+// Writes an empty file that points to the manifest `name` and is listed after all manifests. The
+// writer calls it for a manifest that is dated before its predecessor.
 Status WriteSetBack(ArchiveFiles& files, const ManifestFileName& name);
 std::string SetBackNameOf(const ManifestFileName& name);
-// kInvalidArgument: a newer release has written it. `keeps` may also see the keys of a file that turns out to be damaged.
+// Fails with kInvalidArgument if a newer release has written the file. `keeps` may also see the
+// keys of a file that turns out to be damaged.
 Result<ManifestFile> ReadManifestFile(const ArchiveFiles& files, const ManifestFileName& name,
                                       const RecordFilter& keeps = {});
 // Returns the name with its digest.
@@ -125,29 +142,35 @@ Result<ManifestFileName> WriteManifestFile(ArchiveFiles& files, ManifestFileName
 // The keys at one moment.
 struct ServerState {
   ServerRecords records{};
-  ManifestFileName first{};  // The oldest and the newest file that it needs.
+  // `first` and `last` are the oldest and the newest file that this state needs.
+  ManifestFileName first{};
   ManifestFileName last{};
-  std::size_t index = 0;                   // Of `last` among the names.
-  TimeSpan time{};                         // When `last` was written.
-  std::optional<ManifestFileName> next{};  // Of the same timeline.
+  // The index of `last` among the names.
+  std::size_t index = 0;
+  // The time at which `last` was written.
+  TimeSpan time{};
+  // The file after `last` in the same timeline, if there is one.
+  std::optional<ManifestFileName> next{};
   // Later files that a wrong clock has dated. They may precede the moment.
   std::vector<std::pair<ManifestFileName, TimeSpan>> unplaced{};
   std::optional<TimeSpan> doubt{};  // ManifestTimes::FindDoubt()
-  // The moment lies in this gap before `next`. It is too long for a running server, and no fault explains it.
+  // Set if the moment lies in a gap before `next` that is too long for a running server, and that
+  // no clock fault explains.
   std::optional<TimeSpan> gap{};
   std::int64_t keep_seconds = 0;
   // Files that are missing or damaged. Their changes are not in `records`.
   std::vector<Error> damage{};
-  std::int64_t complete_until =
-      0;  // With damage: the time of the last file before it; 0 if there is none.
+  // If there is damage, the time of the last file before it. It is 0 if there is no such file.
+  std::int64_t complete_until = 0;
 
-  // Whether the server was stopped before `next`, or its clock was set ahead.
+  // Returns whether the server was stopped before `next`, or its clock was set ahead.
   bool PrecedesLeap() const {
     return next && std::chrono::microseconds(next->unix_micros - last.unix_micros) > 2 * kHeartbeat;
   }
 };
-// Of the timeline that was being written at that time; before the archive began, its first state. kNotFound: there is none.
-// `now_unix_micros` is that of DateManifests().
+// Loads the keys at `until_unix_micros` from the timeline that was being written then. For a time
+// before the archive began, it returns the first state. Fails with kNotFound if there is no
+// manifest. `now_unix_micros` is passed to DateManifests().
 Result<ServerState> LoadServerState(const ArchiveFiles& files,
                                     const std::vector<ManifestFileName>& names,
                                     std::int64_t until_unix_micros,

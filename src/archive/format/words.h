@@ -13,7 +13,8 @@
 
 namespace quorate::archive {
 
-// Any bytes as one word of visible ASCII, and back. An empty text is "-".
+// These functions encode any bytes as one word of visible ASCII, and decode it. An empty text
+// becomes "-".
 std::string Word(std::string_view text);
 void AppendWord(std::string& line, std::string_view text);
 std::optional<std::string> TextOfWord(std::string_view word);
@@ -31,14 +32,17 @@ std::optional<Number> ParseNumber(std::string_view text, int base = 10) {
                                                                   : std::nullopt;
 }
 
-// Adds a last line with the digest of `text`, or takes it off. kCorruption: it is wrong.
+// Seal() appends a line with the digest of `text`. Unseal() removes that line, and fails with
+// kCorruption if the digest is wrong.
 std::string Seal(std::string text);
 Result<std::string_view> Unseal(std::string_view bytes);
 
-// What stands for a file in its own name and in the file that follows it: half of its SHA-256, in hexadecimal.
+// Returns the first half of a file's SHA-256, in hexadecimal. It identifies the file in its own
+// name and in the file that follows it.
 std::string DigestOfFile(std::string_view bytes);
 
-// Seal() and DigestOfFile() for a text that comes in pieces. One use.
+// Sealer computes Seal() and DigestOfFile() for a text that arrives in pieces. An object serves one
+// text.
 class Sealer {
  public:
   static constexpr std::size_t kLineBytes = 69;
@@ -55,9 +59,10 @@ class Sealer {
   Sha256Hasher file_;
 };
 
-// The file before another one.
+// A link to the preceding file.
 struct Predecessor {
-  std::string name{};  // In the same folder. Empty: there is none.
+  // The name of that file in the same folder, or empty if there is none.
+  std::string name{};
   std::string digest{};
 };
 

@@ -22,7 +22,7 @@ constexpr std::int64_t kClockSlackSeconds = kClockSlack / 1'000'000;
 constexpr std::size_t kRememberedBytesMin = 64 << 10;
 constexpr std::size_t kRememberedItemBytes = 128;  // An estimate, for an id or a name.
 
-// Nothing: the segment is damaged.
+// Returns nullopt if the segment is damaged.
 Result<std::optional<Tip>> ReadTip(const ArchiveFiles& files, PartitionId partition,
                                    const SegmentName& name, const TipMemory& memory,
                                    bool& remembers) {

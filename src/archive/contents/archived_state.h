@@ -1,4 +1,5 @@
-// ArchivedState: what an archive has of one partition, as far as a writer must know it. Calls block.
+// ArchivedState holds what a writer must know about the archived files of one partition. Calls
+// block.
 #pragma once
 
 #include <chrono>
@@ -19,7 +20,8 @@
 
 namespace quorate::archive {
 
-// The change that an entry made, without what it moved. Nothing: it made none.
+// Returns the id, actor and time of the change that an entry made, without its updates. Returns
+// nullopt if the entry made no change.
 Result<std::optional<txn::CommittedChange>> FindStamp(const cluster::StoredRepository& stored,
                                                       Lsn lsn);
 
@@ -43,17 +45,22 @@ struct ChangeMark {
 struct Tip {
   SegmentName name{};
   Predecessor link{};
-  Segment head{};                // Without its changes.
-  std::string transaction_id{};  // Of its last change, like the next member.
+  // The segment's identity and needed packs, without its changes.
+  Segment head{};
+  // The transaction id and the time of the segment's last change.
+  std::string transaction_id{};
   std::int64_t unix_micros = 0;
-  // The archive has all that references named at its end. Otherwise only the next two members are certain.
+  // True if the archive has everything that references named at the end of the segment. Otherwise
+  // only the segment's own pack and `values` are certain.
   bool is_complete = true;
   bool has_pack = false;
   std::vector<git::ObjectId> values{};
-  std::optional<git::ObjectId> default_branch{};  // Only the writer of the segment knows it.
+  // The archived value of the default branch. Only the writer of the segment knows it.
+  std::optional<git::ObjectId> default_branch{};
 
   static Tip Of(const SegmentName& name, StoredSegment stored);
-  // Whether its timeline has caught up without a change that is older than the timeline. A recovery has brought that back.
+  // Returns whether the timeline has caught up but lacks a change of `stored` that is older than
+  // the timeline. A recovery has then brought that change back.
   Result<bool> OmitsChangeOf(const cluster::StoredRepository& stored) const;
   Lsn lsn() const { return name.range.last; }
   ChangeMark mark() const {
@@ -63,45 +70,52 @@ struct Tip {
 
 struct KnownTip {
   Tip tip;
-  std::set<Sha256Digest> lfs_files;  // That the segment names.
+  // The LFS files that the segment names.
+  std::set<Sha256Digest> lfs_files;
   std::int64_t read_at = 0;
 };
-// Of large segments, by their paths, which contain their digests. A repository has a new term whenever it wakes, and
-// would download the same segments each time.
+// A cache of the tips of large segments, keyed by path, which contains the digest. A repository has
+// a new term whenever it wakes, and would otherwise download the same segments each time.
 using KnownTips = objects::LruMap<std::string, KnownTip>;
 struct TipMemory {
-  KnownTips* known = nullptr;  // Gets what is read.
-  std::int64_t now = 0;        // In seconds.
-  // What was read more recently is not read again, so new damage goes unnoticed. Nothing may be written on such a state.
+  // The cache to consult and fill, or null.
+  KnownTips* known = nullptr;
+  // The current time in seconds.
+  std::int64_t now = 0;
+  // A segment that was read within this time is not read again, so new damage goes unnoticed. A
+  // writer must not build on such a state.
   std::chrono::seconds trusted_for{0};
 };
 
 class ArchivedState {
  public:
-  // Lists the folder, and reads the newest segment and those of the time of `contest`.
+  // Lists the folder, and reads the newest segment and the segments that were written during
+  // `writer_conflict`.
   static Result<ArchivedState> Read(const ArchiveFiles& files, PartitionId partition,
                                     const std::optional<WriterConflict>& writer_conflict,
                                     TipMemory memory = {});
 
-  // Also looks for the LFS files of the chain, which takes a listing for each. Returns whether one is missing. Then the
-  // timeline no longer fits.
+  // Looks for the LFS files of the chain, which can take a listing for each. Returns whether a file
+  // is missing. Fits() then returns false.
   Result<bool> LookForLfsFiles(const ArchiveFiles& files, PartitionId partition,
                                KnownTips* known = nullptr);
 
-  // Whether the newest timeline is the beginning of this history. False also for a replica that is only behind, so the
-  // answer counts if the snapshot has all that was committed when Read() returned.
+  // Returns whether the newest timeline is a prefix of the history of `stored`. It also returns
+  // false for a replica that merely lags. So the answer counts only if the snapshot has all that
+  // was committed when Read() returned.
   Result<bool> Fits(const cluster::StoredRepository& stored) const;
-  // Whether the newest timeline is of this repository, and a second writer may have written all of it.
+  // Returns whether the newest timeline belongs to this repository, and a second writer may have
+  // written all of it.
   bool HasConflictInAll(const cluster::StoredRepository& stored) const;
-  // The next segment begins a new timeline, with the first change.
+  // Makes the next segment begin a new timeline, from the repository's first change.
   void BeginTimeline();
   void Add(Tip tip);
 
-  // A segment was taken from the memory instead of being read.
+  // Returns whether a segment was taken from the cache instead of being read.
   bool is_remembered() const { return is_remembered_; }
   std::uint32_t timeline() const { return timeline_; }
   const std::optional<WriterConflict>& writer_conflict() const { return writer_conflict_; }
-  // The last segment that a restore can reach; nothing: there is none.
+  // Returns the last segment that a restore can reach, or nullopt if there is none.
   const std::optional<Tip>& tip() const { return tip_; }
   Lsn archived() const { return tip_ ? tip_->lsn() : Lsn{}; }
 
@@ -109,13 +123,14 @@ class ArchivedState {
   const std::vector<SharedPack>& needs() const { return needs_; }
 
   bool IsLong() const;
-  // A base lets older files expire. It is due when they have changes that are older than `keep`, or a purged object.
-  // Times are in seconds since 1970. For one in the future, the age of the base stands in.
+  // These two return whether a new base is due, which lets older files expire. It is due when those
+  // files have changes older than `keep`, or a purged object. Times are in seconds since 1970. If a
+  // time lies in the future, the age of the base is used instead.
   bool HasAged(std::chrono::seconds keep, std::int64_t now) const;
   bool HasPurged(std::chrono::seconds keep, std::int64_t last_purge, std::int64_t now) const;
 
  private:
-  // The latest of `based_` that is not in the future; 0: there is none.
+  // Returns the latest time in `based_` that is not in the future, or 0 if there is none.
   std::int64_t BasedBefore(std::int64_t now) const;
 
   std::uint32_t timeline_ = 1;
@@ -128,10 +143,12 @@ class ArchivedState {
   bool is_damaged_ = false;
   bool is_remembered_ = false;
   bool has_conflict_in_all_ = false;
-  bool begins_too_late_ =
-      false;  // A restore to an earlier moment may get a second writer's changes.
+  // True if a restore to an earlier moment may get a second writer's changes.
+  bool begins_too_late_ = false;
   std::size_t chain_length_ = 0;
-  // Seconds since 1970 at which files were written: the bases of the newest entry that has any, or else the oldest file, and the first one after them.
+  // `based_` has the write times of the newest bases, which share one entry, or else of the oldest
+  // file. `changed_` is the write time of the first segment after them. Both are in seconds since
+  // 1970.
   std::set<std::int64_t> based_;
   bool has_base_ = false;
   std::optional<std::int64_t> changed_;

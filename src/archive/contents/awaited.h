@@ -23,9 +23,9 @@ namespace quorate::archive {
 inline constexpr std::string_view kAwaitedKeys = "awaited/";
 
 struct Awaited {
-  std::string
-      cluster{};  // Its id, in hexadecimal. A recovery makes a new one, and may lose the changes.
-  Lsn lsn{};      // The repository had a change at this entry.
+  // The id of the cluster, in hexadecimal. A recovery creates a new id, and may lose the changes.
+  std::string cluster{};
+  Lsn lsn{};                           // The repository had a change at this entry.
   std::int64_t first_unix_micros = 0;  // The time of its first change.
 
   std::string Encode() const;
@@ -36,16 +36,17 @@ std::string AwaitedKeyOf(PartitionId partition);
 std::optional<Awaited> FindAwaited(const ServerRecords& records, PartitionId partition);
 
 struct FirstChanges {
-  bool may_exist = false;  // Otherwise none becomes overdue before the replica changes.
+  // If false, no change becomes overdue until the replica changes.
+  bool may_exist = false;
   std::optional<Awaited> overdue{};
 };
-// Of this node's replica of a repository without a position.
+// Examines this node's replica of a repository that has no archived position.
 FirstChanges FindFirstChanges(const cluster::Metadata& metadata,
                               cluster::RepositoryManager& repositories, PartitionId partition,
                               std::int64_t now_unix_micros);
 
-// Commits the keys of those among `lagging` that are overdue, and removes the keys that are obsolete.
-// Returns those that had a position, or a key that stays, before the call.
+// Commits the keys of the overdue partitions among `lagging`, and removes obsolete keys. Returns
+// the partitions that already had a position, or a key that remains valid.
 Result<std::vector<PartitionId>> RecordAwaited(const cluster::Metadata& metadata,
                                                cluster::RepositoryManager& repositories,
                                                std::string_view archive,

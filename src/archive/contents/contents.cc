@@ -98,7 +98,7 @@ Status CheckIsPlaced(const ArchiveFiles& files, const ServerState& server) {
   return Ok();
 }
 
-// Whether the state has all its files, and no file after it is left out.
+// Returns whether the state has all its files, and no file after it is left out.
 Result<bool> IsWhole(const ArchiveFiles& files, const std::vector<ManifestFileName>& names,
                      const ServerState& server) {
   if (!server.damage.empty() || !server.next) {
@@ -133,7 +133,7 @@ std::vector<ManifestFileName> KnownAt(std::vector<ManifestFileName> names, std::
   return names;
 }
 
-// A leader that could not write its last files has left a gap. Nobody knows when in it a right was taken away, so it is gone
+// A leader that could not write its last files has left a gap. It is unknown when in it a right was revoked, so the right is gone
 // for all of the gap.
 Status TakeRightsAfterGap(const ArchiveFiles& files, const ManifestFileName& next,
                           Contents& contents) {

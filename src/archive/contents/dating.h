@@ -28,31 +28,36 @@ inline constexpr std::string_view kClockFaultKeys = "clock-fault/";
 std::pair<std::string, std::string> RecordOf(const ClockFault& fault);
 std::optional<ClockFault> ParseFault(std::string_view key, std::string_view value);
 
-// When the node that received a change made its id. Nothing: a client has chosen an id without a time.
+// Returns the time at which the receiving node created the change's transaction id, or nullopt if a
+// client chose an id without a time.
 std::optional<std::int64_t> TimeOfId(const txn::CommittedChange& change);
 
 class Dating {
  public:
   struct Moment {
     std::int64_t unix_micros = kLatest;
-    std::int64_t now = kLatest;  // By the reader's clock.
-    std::string archive{};       // Its id.
+    // The current time by the reader's clock.
+    std::int64_t now = kLatest;
+    // The id of the archive.
+    std::string archive{};
   };
-  // `state` is what `names` have at the moment, and `newest` what they have at their end. Reads the manifests of the minutes after it. Blocks, and fails like
-  // ArchiveFiles.
+  // `state` has the keys at the moment, and `newest` the keys after the last of `names`. Reads the
+  // manifests of the minutes after the moment. Blocks, and fails like ArchiveFiles.
   static Result<Dating> Read(const ArchiveFiles& files, const std::vector<ManifestFileName>& names,
                              const ServerState& state, const ServerRecords& newest,
                              const Moment& moment);
 
-  // When `segment.changes[index]` was committed. `previous` is the time of an earlier change, or 0.
+  // Returns when `segment.changes[index]` was committed. `previous` is the time of an earlier
+  // change, or 0.
   TimeSpan Place(PartitionId partition, const Segment& segment, std::size_t index,
                  std::int64_t previous) const;
   // The true time at which a wrong clock showed `time`, or else `time`.
   TimeSpan Correct(std::int64_t time) const;
-  // Whether a time is so far after the newest manifest that a running server would have written another one.
+  // Returns whether `time` is so far after the newest manifest that a running server would have
+  // written another one.
   bool IsAfterManifests(std::int64_t time) const;
   const std::vector<ClockFault>& faults() const { return faults_; }
-  // Whether the manifest that has the state precedes the moment.
+  // Returns whether the manifest with the state precedes the moment.
   bool has_manifest() const { return listed_.latest <= moment_.unix_micros; }
 
  private:
@@ -71,10 +76,14 @@ class Dating {
 
   Moment moment_;
   std::vector<ClockFault> faults_;
-  std::int64_t begun_ = 0;    // The first manifest of the archive, unless it has expired.
-  std::int64_t ended_ = 0;    // Its last one.
-  TimeSpan listed_;           // The manifest that has the state.
-  std::int64_t watched_ = 0;  // The last manifest that was read, of a server that had been running.
+  // The time of the archive's first manifest, unless that has expired.
+  std::int64_t begun_ = 0;
+  // The time of the archive's last manifest.
+  std::int64_t ended_ = 0;
+  // The time of the manifest that has the state.
+  TimeSpan listed_;
+  // The time of the last manifest read that a continuously running server wrote.
+  std::int64_t watched_ = 0;
   std::map<PartitionId, std::vector<Sighting>> sightings_;
 };
 

@@ -25,7 +25,7 @@ namespace quorate::archive {
 
 class ArchiveIdentity {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   struct Deps {
     ArchiveFiles& files;
     const cluster::Metadata& metadata;
@@ -35,14 +35,18 @@ class ArchiveIdentity {
   };
   explicit ArchiveIdentity(Deps deps) : deps_(std::move(deps)) {}
 
-  // For a writer beside the archiver: whether `files` has the archive that the cluster writes now.
+  // Checks that `files` is the archive that the cluster writes now. Code outside the archiver uses
+  // this check.
   static Status CheckIsOwn(const ArchiveFiles& files, const cluster::Metadata& metadata);
 
-  // One thread at a time. kConflict: another node was faster.
+  // Verifies the target, and begins an archive if the target is empty and new. One thread at a time
+  // may call it. Fails with kConflict if another node was faster.
   Status Check();
-  // Before and after each file, so that none is lost when the disk goes meanwhile. Any thread.
+  // Checks that the folder still has the archive. Writers call it before and after each file, so
+  // that no file is lost if the disk is unmounted meanwhile. Safe from any thread.
   Status CheckMounted() const;
-  // Empty until Check() has succeeded, and the same from then on. Any thread; does not block.
+  // Returns the archive's id, which is empty until Check() has succeeded and constant afterwards.
+  // Safe from any thread; does not block.
   std::string id() const;
 
  private:

@@ -1,4 +1,5 @@
-// Which moments an archive can restore: its timelines, and when each repository existed.
+// An Inventory shows which moments an archive can restore: its timelines, and when each repository
+// existed.
 #pragma once
 
 #include <cstddef>
@@ -20,20 +21,26 @@ struct Inventory {
   struct Timeline {
     std::uint32_t number = 0;
     std::int64_t from = 0;
-    std::int64_t to = 0;  // Its last manifest.
+    // The time of the timeline's last manifest.
+    std::int64_t to = 0;
   };
   struct Life {
     std::string name{};
-    std::int64_t from = 0;             // The first manifest that was read and has it.
-    std::optional<std::int64_t> to{};  // The first one that lacks it.
-    bool ended_with_timeline = false;  // Otherwise it was deleted or renamed.
+    // The time of the first manifest read that lists the repository.
+    std::int64_t from = 0;
+    // The time of the first manifest that no longer lists it.
+    std::optional<std::int64_t> to{};
+    // If false, a repository with `to` was deleted or renamed.
+    bool ended_with_timeline = false;
     std::string renamed_to{};
-    // When each timeline of its own was first recorded, with its last position.
+    // The time at which each timeline of the repository was first recorded, with its last position.
     std::vector<std::pair<std::int64_t, ArchivedPosition>> positions{};
   };
   std::vector<Timeline> timelines{};
-  std::vector<Life> repositories{};         // By name and time.
-  std::optional<std::int64_t> read_from{};  // Older manifests were not read.
+  // Sorted by name and time.
+  std::vector<Life> repositories{};
+  // If set, the manifests before this time were not read.
+  std::optional<std::int64_t> read_from{};
   std::vector<Error> damage{};
 };
 

@@ -1,5 +1,5 @@
-// What the pack of a segment has to have, now that some objects may have been removed from the repository:
-// by pruning, or by `quorate repo purge`.
+// Determines the objects that the pack of a segment needs. Pruning or `quorate repo purge` may have
+// removed some objects from the repository since the changes were made.
 #pragma once
 
 #include <optional>
@@ -24,20 +24,22 @@ Result<std::set<git::ObjectId>> FindLacking(objects::ObjectStore& objects,
 // All objects that references get as their values in a segment, unless it lacks them.
 std::vector<git::ObjectId> ValuesOf(const Segment& segment);
 
-// Values that references had before `changes`. With `snapshot`, which has no later changes, also those that did not move.
+// Returns the values that the moved references had before `changes`. With `snapshot`, which must
+// have no later changes, it adds values of references that did not move.
 Result<std::vector<git::ObjectId>> ValuesBefore(const std::vector<txn::CommittedChange>& changes,
                                                 const txn::Snapshot* snapshot,
                                                 RepositoryId repository);
 
-// The object that the reference `name` has at the end of `segment`, unless the segment lacks it. `before`: the same for
-// the previous segment.
+// Returns the object that the reference `name` has at the end of `segment`, unless the segment
+// lacks it. `before` is the result for the previous segment.
 std::optional<git::ObjectId> ArchivedValueAfter(const Segment& segment, std::string_view name,
                                                 std::optional<git::ObjectId> before);
 
 // The ids that git needs to write the objects of a segment.
 struct PackPlan {
   std::vector<git::ObjectId> tips;
-  std::vector<git::ObjectId> known;  // The archive has them already.
+  // Objects that the archive already has.
+  std::vector<git::ObjectId> known;
 };
 // `archived` may name objects that the store does not have.
 Result<PackPlan> PlanPack(objects::ObjectStore& objects, const Segment& segment,

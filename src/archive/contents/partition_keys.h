@@ -1,4 +1,4 @@
-// Which repository a key of the meta partition is about.
+// Maps keys of the meta partition to the repositories that they describe.
 #pragma once
 
 #include <optional>
@@ -11,14 +11,16 @@
 
 namespace quorate::archive {
 
-// For the catalog's records, and for those of positions.h, awaited.h and trial_records.h. Nothing: it is another key, or
-// cannot be read.
+// Recognizes the catalog's records, purge lists, and the keys of positions.h, awaited.h and
+// restore_test_records.h. Returns nullopt for any other key, or if the record is malformed.
 std::optional<PartitionId> PartitionOfKey(std::string_view key, std::string_view value);
-// Those of both values, because a name may have gone to another repository.
+// Returns the partitions of both the old and the new values, because a name may have passed to
+// another repository.
 std::set<PartitionId> PartitionsIn(const cluster::KeyDifferences& differences);
 
-// Whether clients can find the repository. Reads memory only, which is never older than a snapshot. A KeyWatch on the
-// catalog's records therefore reports the partition again if the answer changes.
+// Returns whether clients can find the repository. It reads only the catalog in memory, which is
+// never older than a snapshot. A KeyWatch on the catalog's records therefore reports the partition
+// again if the answer changes.
 bool IsVisible(const cluster::Catalog& catalog, PartitionId partition);
 
 }  // namespace quorate::archive

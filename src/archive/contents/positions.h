@@ -1,4 +1,4 @@
-// What the meta partition records about the archive of each repository. The files below server/ copy these keys, and so
+// The meta partition's records about the archive of each repository. The files below server/ copy these keys, and so
 // become the archive's manifest. A record of a sleeping repository does not wake it.
 //
 //   archived/PARTITION        how far it is archived, and where its consumers and webhooks stand
@@ -32,10 +32,13 @@ inline constexpr std::string_view kPositionKeys = "archived/";
 inline constexpr std::string_view kPurgeKeys = "purged/";
 
 struct ArchivedPosition {
-  std::string archive{};  // Its id.
-  SegmentName segment{};  // The last one.
-  std::string
-      transaction_id{};  // Of the last change. After a recovery, its entry alone may be of another history.
+  // The id of the archive.
+  std::string archive{};
+  // The last archived segment.
+  SegmentName segment{};
+  // The transaction id of the last change. After a recovery, the LSN alone may refer to another
+  // history.
+  std::string transaction_id{};
   std::map<std::string, Lsn> consumers{};
   // The webhooks and scripts for which an archived change waits, by hooks::IdOfTarget().
   std::map<std::string, Lsn> hooks{};
@@ -47,26 +50,31 @@ struct ArchivedPosition {
 };
 
 std::string PositionKeyOf(PartitionId partition);
-// With a final slash.
+// Returns the prefix of the partition's purge keys, with a final slash.
 std::string PurgeKeysOf(PartitionId partition);
 
-// Nothing, too, if it is that of another archive. Blocks on the store.
+// Returns nullopt if the position is absent, is malformed, or belongs to another archive. Blocks on
+// the store.
 Result<std::optional<ArchivedPosition>> FindPosition(const txn::Snapshot& meta,
                                                      PartitionId partition,
                                                      std::string_view archive);
-// For the position at `archived`.
+// Returns ArchivedPosition::consumers for a position at `archived`.
 Result<std::map<std::string, Lsn>> FindConsumers(const txn::Snapshot& snapshot,
                                                  RepositoryId repository, Lsn archived);
-// The same for ArchivedPosition::hooks. It is empty before kVersionOfEventStarts.
+// Returns ArchivedPosition::hooks for a position at `archived`. The result is empty before
+// kVersionOfEventStarts.
 Result<std::map<std::string, Lsn>> FindWaitingHooks(const cluster::Metadata& metadata,
                                                     const cluster::StoredRepository& stored,
                                                     Lsn archived);
-// When an object or LFS file of the partition was last purged, in seconds since 1970; 0: never.
+// Returns when an object or LFS file of the partition was last purged, in seconds since 1970, or 0
+// if none was.
 Result<std::int64_t> FindLastPurge(const txn::Snapshot& meta, PartitionId partition);
 
-// The following commit to the meta partition, and block. After `cancelled` the outcome is unknown.
+// The following functions commit to the meta partition, and block. After a cancellation the outcome
+// is unknown.
 
-// One attempt on the state of this replica. `expected` is compared for each key that it has.
+// CommitKeys() makes one attempt, based on the state of this replica. Each written key that is also
+// in `expected` must have the value given there.
 using KeyValues = std::map<std::string, std::optional<std::string>>;
 Status CommitKeys(txn::TransactionManager& meta, const KeyValues& values,
                   const std::stop_token& cancelled, const KeyValues& expected = {});

@@ -1,4 +1,4 @@
-// What the meta partition records so that a purge outlasts a restore. The manifest copies these keys, which exist from
+// The meta partition's records that let a purge outlast a restore. The manifest copies these keys, which exist from
 // cluster version 7 on:
 //
 //   purge-list/PARTITION/OBJECT   "1" if the id is on the repository's purge list (txn/purge_list.h), else "0"
@@ -24,25 +24,28 @@ namespace quorate::archive {
 
 struct ArchivedRepository;
 
-// The value says whether the id is on the list.
+// Maps each changed id to whether it is now on the purge list.
 using PurgeListChanges = std::map<git::ObjectId, bool>;
 Status RecordPurgeList(const cluster::Metadata& metadata, PartitionId partition,
                        const PurgeListChanges& changes);
 
-// Sets ArchivedRepository::refused and ::family. `records` are those of the moment of `repositories`.
+// Sets ArchivedRepository::refused and ::family. `records` are the keys at the moment of
+// `repositories`, and `newest` the keys of the last manifest.
 void AddPurgeListsAndFamilies(const std::map<std::string, std::string>& records,
                               const std::map<std::string, std::string>& newest,
                               std::vector<ArchivedRepository>& repositories);
-// Adds what this node knows beyond the manifests of its own archive.
+// Updates the purge list of `archived` from this node's meta partition, which may be newer than the
+// manifests of its own archive.
 Status AddNewestPurgeList(const cluster::Metadata& metadata, ArchivedRepository& archived);
 
-// Makes `copy` a relative of `source`, which may be deleted.
+// Records `copy` as a relative of `source`, which may have been deleted.
 Status RecordCopy(const cluster::Metadata& metadata, PartitionId copy, PartitionId source);
-// After the restore of a server, whose repositories have new partitions: relates those that were related.
+// Records which repositories were related in the archive. Call it after the restore of a server,
+// which gives them new partitions.
 Status RecordRestoredFamilies(const cluster::Metadata& metadata,
                               const cluster::RepositoryManager& repositories,
                               const std::vector<ArchivedRepository>& restored);
-// The partitions that forks and restores connect with this one, also deleted ones.
+// Returns the partitions that forks and restores connect with this one, including deleted ones.
 Result<std::set<PartitionId>> ListForksAndCopies(const cluster::Metadata& metadata,
                                                  PartitionId partition);
 

@@ -1,4 +1,5 @@
-// Tells objects that pruning or a purge has removed from objects that a replica has lost. The archive may lack only the former.
+// Distinguishes objects that pruning or a purge has removed from objects that a replica has lost.
+// The archive may lack only the removed ones.
 #pragma once
 
 #include <set>
@@ -11,8 +12,8 @@
 
 namespace quorate::archive {
 
-// The values that references get in `changes`, and whose objects were removed. Blocks.
-//   kCorruption: the replica lacks an object that no entry of the log can have removed.
+// Returns the values that references get in `changes` and whose objects were removed. Blocks. Fails
+// with kCorruption if the replica lacks an object that no log entry can have removed.
 Result<std::set<git::ObjectId>> FindRemoved(cluster::Repository& repository,
                                             const std::vector<txn::CommittedChange>& changes);
 

@@ -1,7 +1,8 @@
-// RestoreTestIndex has the records of rehearsals (trial_records.h) in memory, ordered by their age.
+// RestoreTestIndex keeps the records of restore tests (restore_test_records.h) in memory, ordered
+// by age.
 //
-// The first call reads all records. Each later one reads those that have changed, so its answer has all that this node has
-// applied. Safe from any thread. Calls block on the store, and fail like it.
+// The first call reads all records. Each later call reads the changed ones, so its answer reflects
+// all that this node has applied. Safe from any thread. Calls block on the store, and fail like it.
 #pragma once
 
 #include <chrono>
@@ -25,21 +26,23 @@ namespace quorate::archive {
 
 class RestoreTestIndex {
  public:
-  // `node` outlives all calls.
+  // `metadata` must outlive all calls.
   explicit RestoreTestIndex(const cluster::Metadata& metadata) : metadata_(metadata) {}
 
-  // Of the whole cluster, as far as this node knows.
+  // Summarizes the restore tests of the whole cluster, as far as this node knows them.
   Result<RestoreTestSummary> Summarize(std::chrono::microseconds now_unix);
 
   struct Mismatches {
-    std::string archive{};                  // Its id.
-    std::vector<PartitionId> unrecorded{};  // Repositories without a record for it.
-    std::vector<PartitionId> deleted{};     // Records without a repository.
+    // The id of the archive.
+    std::string archive{};
+    // Repositories without a record for that archive.
+    std::vector<PartitionId> unrecorded{};
+    std::vector<PartitionId> deleted{};  // Records without a repository.
   };
-  // At most `count` of each kind.
+  // Returns at most `count` mismatches of each kind.
   Result<Mismatches> FindMismatches(std::size_t count);
 
-  // As in RestoreTestRecord.
+  // A copy of the members of RestoreTestRecord with the same names.
   struct Times {
     RestoreTestRecord::State state = RestoreTestRecord::State::kPending;
     std::int64_t since = 0;
@@ -58,10 +61,12 @@ class RestoreTestIndex {
   struct Records {
     std::string archive{};
     std::map<PartitionId, Times> times{};
-    ByAge passed{};  // With no attempt since.
+    // The records whose latest attempt has passed.
+    ByAge passed{};
     ByAge others{};
     std::size_t pending = 0;
-    std::map<PartitionId, std::string> reasons{};  // Of kFailed and kNoSpace.
+    // The reasons of the records in the states kFailed and kNoSpace.
+    std::map<PartitionId, std::string> reasons{};
     std::set<PartitionId> unrecorded{};
     std::set<PartitionId> deleted{};
 

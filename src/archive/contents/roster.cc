@@ -81,7 +81,7 @@ class RosterReader {
     const ByPartition before_damage = QUORATE_TRY(ParseRepositories(whole));
     const ByPartition listed = QUORATE_TRY(ParseRepositories(server_.records, before_damage));
     QUORATE_TRY(AddAll(listed));
-    // Also the first one after a recovery.
+    // The next manifest may also be the first one after a recovery.
     const auto next =
         std::ranges::find(manifests, server_.last.path(), &ManifestFileName::path) + 1;
     if (next != manifests.end()) {
@@ -112,7 +112,7 @@ class RosterReader {
   }
 
  private:
-  // Of several with one name, the one that has used it last gets it.
+  // If several repositories have one name, the one that has used it last gets it.
   Status AddAll(const ByPartition& repositories) {
     std::map<std::string, int> claims;
     for (const auto& [partition, repository] : repositories) {

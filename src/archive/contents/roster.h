@@ -1,7 +1,8 @@
-// Which repositories existed at one moment, and under which names. Calls block, and fail like ArchiveFiles.
+// Determines which repositories existed at one moment, and under which names. Calls block, and fail
+// like ArchiveFiles.
 //
-// A repository is known by its partition. Where manifests are damaged or far apart, two may claim one name. One of them then
-// gets a spare name.
+// A repository is identified by its partition. Where manifests are damaged or far apart, two
+// repositories may claim one name. One of them then gets a spare name.
 #pragma once
 
 #include <memory>
@@ -14,7 +15,8 @@
 
 namespace quorate::archive {
 
-// In the order of names, without positions and purges. `server` is the state that `manifests` have at `until`.
+// Returns the repositories sorted by name, without positions and purges. `server` is the state that
+// `manifests` have at `until`.
 Result<std::vector<ArchivedRepository>> ReadRoster(const ArchiveFiles& files,
                                                    const std::vector<ManifestFileName>& manifests,
                                                    const ServerState& server, const Until& until,

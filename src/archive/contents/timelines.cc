@@ -25,7 +25,7 @@ std::int64_t FirstWrittenMicros(const SegmentNames& names) {
   return std::ranges::min(names, {}, &SegmentName::written).written * 1'000'000;
 }
 
-// What the changes of a timeline say about one moment.
+// The state of a timeline at one moment, according to its changes.
 struct MomentInTimeline {
   ChangeMark last{};
   std::set<std::string>
@@ -121,7 +121,7 @@ class TimelineChooser {
            (timeline != timelines_.rbegin() || until_.unix_micros / 1'000'000 <= before.written);
   }
 
-  // The timeline began during a contest, and lacks the change that the manifest has in a former one.
+  // The timeline began during a writer conflict, and lacks the change that the manifest has in a former one.
   Result<bool> IsOfSecondWriter(SegmentNames names) const {
     const std::optional<ArchivedPosition>& position = archived_.position;
     const SegmentName first = std::ranges::min(names, {}, &SegmentName::written);
@@ -175,7 +175,7 @@ class TimelineChooser {
     return chosen;
   }
 
-  // Nothing: no intact segments lead there.
+  // Returns nullopt if no intact segments lead to the moment.
   Result<std::optional<MomentInTimeline>> FindMoment(const SegmentNames& names) const {
     const Routes routes(names);
     std::optional<MomentInTimeline> moment(std::in_place);
@@ -198,7 +198,7 @@ class TimelineChooser {
     return moment;
   }
 
-  // Of its pack, only the name is checked. A base after the moment leads nowhere.
+  // This checks only that a segment's pack exists. A base after the moment leads nowhere.
   Result<std::optional<Segment>> ReadFirstIntact(const SegmentNames& names) const {
     for (const SegmentName& name : names) {
       std::optional<Segment> segment =
@@ -220,7 +220,7 @@ class TimelineChooser {
   const Timelines timelines_;
 };
 
-// Whether the repository has all changes of a timeline. Of damaged segments after `readable`, only the names are known.
+// Returns whether the repository has all changes of a timeline. Of damaged segments after `readable`, only the names are known.
 Result<bool> HasAllOf(const cluster::StoredRepository& stored, const SegmentNames& names,
                       const Segment& readable) {
   const SegmentName last = std::ranges::max(names, {}, LastEntryOf);

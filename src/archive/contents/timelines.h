@@ -1,4 +1,5 @@
-// Which timeline of a repository has which moment. docs/formats/archive.md. Calls block, and fail like ArchiveFiles.
+// Chooses the timeline of a repository that covers a moment. See docs/formats/archive.md. Calls
+// block, and fail like ArchiveFiles.
 #pragma once
 
 #include <cstdint>
@@ -14,10 +15,12 @@
 namespace quorate::archive {
 
 struct ChosenTimeline {
-  std::vector<SegmentName> segments{};  // None: the repository has no timeline.
-  // A later timeline confirms that the last segment has the last change of the moment.
+  // Empty if the repository has no timeline.
+  std::vector<SegmentName> segments{};
+  // True if a later timeline confirms that the last segment has the last change of the moment.
   bool ends_at_moment = false;
-  // Not 0: this later timeline has not caught up. So the repository may have had other changes than the segments end with.
+  // If not 0, the number of a later timeline that has not caught up. The repository may then have
+  // had other changes than those with which `segments` end.
   std::uint32_t unfinished = 0;
   // The segments of the newest timeline, if that is another one. It has the changes that follow the moment.
   std::vector<SegmentName> newest{};
@@ -25,7 +28,8 @@ struct ChosenTimeline {
 Result<ChosenTimeline> ChooseTimeline(const ArchiveFiles& files, const ArchivedRepository& archived,
                                       const Until& until);
 
-// For the writer of the first segment of a timeline: from when on it is the repository's history, in microseconds.
+// Returns Segment::since for the first segment of a new timeline: the time from which it is the
+// repository's history, in microseconds.
 Result<std::int64_t> FindSince(const ArchiveFiles& files, const cluster::StoredRepository& stored,
                                const ArchivedState& archived_state, std::int64_t now_unix_micros);
 

@@ -60,7 +60,7 @@ std::string WriterConflictKeyOf(const std::string& archive) {
   return "contested/" + archive;
 }
 
-// Also if the clock was set back.
+// The absolute difference also covers a clock that was set back.
 bool Writers::IsSettled(std::chrono::microseconds now_unix) const {
   return !writer_conflict ||
          (writer_conflict->state == WriterConflict::State::kOver &&

@@ -1,4 +1,4 @@
-// What the meta partition records about the writers of an archive. WriterEpoch (tenure.h) sets the keys, and every node obeys them.
+// The meta partition's records about the writers of an archive. WriterEpoch (write/writer_epoch.h) sets the keys, and every node obeys them.
 //
 //   archive/timeline/ID   the timeline of this cluster's manifests
 //   contested/ID          the last time in which another server wrote there, too. The manifest copies it
@@ -26,15 +26,15 @@ struct WriterConflict {
     kYielded,  // The other server was there first, and this cluster writes nothing.
   };
   State state = State::kOpen;
-  // In microseconds since 1970. The other server's files were written between the two.
+  // The other server wrote its files between these two times, in microseconds since 1970.
   std::int64_t from = 0;
   std::int64_t until = 0;
 
-  // Whether the other server may have written this segment.
+  // Returns whether the other server may have written this segment.
   bool Covers(const SegmentName& name) const {
     return from / 1'000'000 <= name.written && name.written <= until / 1'000'000;
   }
-  // For the status. Ok once it is over.
+  // Returns the error that the status shows, or Ok once the conflict is over.
   Status Describe() const;
 
   std::string Encode() const;
@@ -49,15 +49,17 @@ std::string WriterConflictKeyOf(const std::string& archive);
 struct Writers {
   std::optional<std::uint32_t> timeline{};  // An old cluster has no such record.
   std::optional<WriterConflict> writer_conflict{};
-  std::chrono::microseconds timeline_begun{};  // Since 1970; 0: it has displaced no other.
+  // The time since 1970 at which the timeline displaced another one, or 0 if it did not.
+  std::chrono::microseconds timeline_begun{};
 
   bool Has(WriterConflict::State state) const {
     return writer_conflict && writer_conflict->state == state;
   }
-  // Whether no contest is known, or the repositories were compared once more after its end.
+  // Returns true if no writer conflict is known, or it ended long enough ago for the repositories
+  // to have been compared again.
   bool IsSettled(std::chrono::microseconds now_unix) const;
 };
-// Blocks on the store.
+// Reads the keys above. Blocks on the store.
 Result<Writers> ReadWriters(const txn::Snapshot& meta, const std::string& archive);
 
 }  // namespace quorate::archive

@@ -103,7 +103,7 @@ class FileCheck {
   }
 
  private:
-  // Of one file. An intact copy makes up for the others.
+  // Checks the copies of one LFS file. An intact copy makes up for the others.
   Status CheckCopies(const std::vector<LfsCopy>& copies, bool is_needed) {
     std::vector<Error> failures;
     for (const LfsCopy& copy : copies) {

@@ -1,4 +1,5 @@
-// Reads all files of an archive against their digests and their links, also those that a restore passes by.
+// Verifies the digests and links of all files of an archive, including files that a restore would
+// skip.
 #pragma once
 
 #include <functional>
@@ -12,8 +13,10 @@
 namespace quorate::archive {
 
 struct FileDamage {
-  std::string message;  // Begins with the path.
-  // The file leads to the state in `contents`. Otherwise only earlier moments or deleted repositories need it.
+  // The message begins with the file's path.
+  std::string message;
+  // True if the state in `contents` needs the file. Otherwise only earlier moments or deleted
+  // repositories need it.
   bool is_needed = false;
 };
 

@@ -1,7 +1,9 @@
-// Where the webhooks and scripts of a manifest stand in its repositories, so that a restore loses no event.
+// ArchivedHooks finds the positions of a manifest's webhooks and scripts in its repositories, so
+// that a restore loses no event.
 //
-// A manifest lists the hooks for which a change waited. The others had got all changes up to the repository's position.
-// The segments may have later changes, and those count as waiting, so a receiver may get an event again.
+// A manifest lists the hooks for which a change was waiting. The other hooks had received all
+// changes up to the repository's position. Later changes in the segments count as waiting, so a
+// receiver may get an event again.
 #pragma once
 
 #include <map>
@@ -17,7 +19,7 @@ class ArchivedHooks {
  public:
   explicit ArchivedHooks(const Contents& contents);
 
-  // For RestoreOptions::hooks.
+  // Returns the value for RestoreOptions::hooks.
   std::map<std::string, Lsn> PositionsIn(const ArchivedRepository& archived) const;
   bool empty() const { return hooks_.empty(); }
 
@@ -28,7 +30,8 @@ class ArchivedHooks {
   };
 
   std::vector<Hook> hooks_;
-  bool lists_all_archived_ = false;  // A repository without a position is a new one.
+  // If true, a repository without a position is known to be new.
+  bool lists_all_archived_ = false;
 };
 
 }  // namespace quorate::archive

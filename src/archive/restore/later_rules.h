@@ -1,5 +1,5 @@
-// Gives a restored repository the hideRefs and protect.* by which later segments have taken rights away. Calls block, and
-// may be repeated after an interruption.
+// Applies to a restored repository the hideRefs and protect.* settings by which later segments took
+// rights away. Calls block, and may be repeated after an interruption.
 #pragma once
 
 #include <string>
@@ -15,12 +15,14 @@
 namespace quorate::archive {
 
 struct LaterSegments {
-  std::vector<SegmentName> own{};     // The timeline of the moment.
-  Lsn restored{};                     // The last entry of it that the repository has.
+  std::vector<SegmentName> own{};  // The timeline of the moment.
+  // The last entry of `own` that the repository has.
+  Lsn restored{};
   std::vector<SegmentName> newest{};  // Another timeline that has replaced it, or none.
 };
 
-// Sets Restored::revoked. With `revives` it changes no setting. It skips a damaged segment with a warning.
+// Sets Restored::revoked. With `revives`, the call changes no setting. It skips a damaged segment
+// with a warning.
 Status RepeatLaterRules(const ArchiveFiles& files, const ArchivedRepository& archived,
                         const LaterSegments& later, bool revives, cluster::Repository& repository,
                         Restored& restored);

@@ -20,25 +20,28 @@
 
 namespace quorate::archive {
 
-// False for a file that was uploaded again after its purge.
+// Returns whether the file was purged. A file that was uploaded again after its purge does not
+// count.
 bool IsPurgedLfsFile(const ArchivedRepository& archived, const txn::LfsFile& file);
 
 class LfsRestore {
  public:
-  // All outlive it.
+  // All references must outlive this object.
   struct Deps {
     const ArchiveFiles& files;
     const ArchivedRepository& archived;
     cluster::Repository& repository;
     const RestoreOptions& options;
     Replay& replay;
-    Restored& restored;  // Gets the warnings, and the copies that were read.
+    // Receives the warnings, and the paths of the copies that were read.
+    Restored& restored;
   };
   explicit LfsRestore(const Deps& deps) : deps_(deps) {}
 
-  // Before Replay::Add() of the same change. A base replaces all files and locks.
+  // Call it before Replay::Add() of the same change. A base replaces all files and locks.
   Status Add(const Segment& segment, bool is_base, const txn::CommittedChange& change);
-  // After the last change. kCorruption: the state has a file whose copies are missing or damaged.
+  // Reports the omitted files after the last change. Fails with kCorruption if the state has a file
+  // whose copies are missing or damaged.
   Status Report() const;
 
  private:

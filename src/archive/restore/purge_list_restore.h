@@ -8,8 +8,9 @@
 
 namespace quorate::archive {
 
-// The list gets the ids of ArchivedRepository::refused that the repository does not have. `origin` is its restored origin,
-// or null. Does nothing before cluster version 7. May be repeated. Blocks. REQUIRES: the purges have been repeated.
+// Sets the list to the ids of ArchivedRepository::refused that the repository does not contain.
+// `origin` is the restored origin, or null. The call blocks, may be repeated, and does nothing
+// before cluster version 7. REQUIRES: the purges have been repeated.
 Status RestorePurgeList(const ArchivedRepository& archived, const cluster::Metadata& metadata,
                         cluster::Repository& repository, cluster::Repository* origin);
 

@@ -14,7 +14,8 @@ namespace quorate::archive {
 
 struct LaterName {
   std::string name{};
-  bool is_deleted = false;  // `name` was its last one.
+  // True if the repository was deleted, and `name` was its last name.
+  bool is_deleted = false;
 };
 using LaterNames = std::map<RepositoryKey, LaterName>;
 
@@ -22,9 +23,10 @@ struct RepeatedMove {
   std::string from{};   // The name at the moment.
   std::string later{};  // The name that the repository got.
   std::string to{};     // `later`, or a spare name in the same folder if that is taken.
-  std::vector<std::string> prefixes{};  // Those with grants that it has left.
+  // The prefixes with grants that the repository has left.
+  std::vector<std::string> prefixes{};
 
-  // The revoked right, for people.
+  // Describes the revoked right for the operator.
   std::string Describe(bool is_revived) const;
 };
 

@@ -26,12 +26,13 @@
 
 namespace quorate::archive {
 
-// In the new repository's partition (lfs_restore.h).
+// The key prefix for omitted LFS files in the new repository's partition (lfs_restore.h).
 inline constexpr std::string_view kLostKeys = "restore/lost/";
 
 struct Progress {
   std::size_t changes = 0;
-  Lsn last{};  // In the repository that was archived.
+  // The LSN of the last restored change in the log of the archived repository.
+  Lsn last{};
   std::int64_t unix_micros = 0;
   std::uint32_t timeline = 0;
 };
@@ -39,37 +40,43 @@ struct Progress {
 class Replay {
  public:
   struct Options {
-    std::map<std::string, Lsn> consumers{};  // Each is created where it stood.
-    std::map<std::string, Lsn> hooks{};      // RestoreOptions::hooks.
-    std::size_t part_bytes_max = 32 << 20;   // Well below the largest log entry.
+    // The consumers to create, each at its archived position.
+    std::map<std::string, Lsn> consumers{};
+    std::map<std::string, Lsn> hooks{};  // RestoreOptions::hooks.
+    // The size limit of one part of a change. It is well below the largest log entry.
+    std::size_t part_bytes_max = 32 << 20;
   };
-  // `repository` outlives it.
+  // `repository` must outlive this object.
   Replay(cluster::Repository& repository, Options options)
       : repository_(repository), options_(std::move(options)) {}
 
-  // First, and again after an error. Reads what is committed.
+  // Reads the committed state. Call it first, and again after an error.
   Status Load();
 
-  // `change` is of `segment`, and its values have what annotated tags name. A base replaces the whole state. Takes `pack`, if any.
+  // Adds `change`, which belongs to `segment`. Its annotated tags must have their peeled values. A
+  // base replaces the whole state. The call takes ownership of `pack`, if that has objects.
   Status Add(const Segment& segment, const SegmentName& name, const txn::CommittedChange& change,
              std::unique_ptr<objects::QuarantinedPack>& pack);
-  // Before Add() of `change`, which commits it. Many or large ones are committed earlier, with the same actor and time.
-  // `file` has the bytes if the key is that of a new LFS file.
+  // Sets a key that the following Add() of `change` commits. Many or large keys are committed
+  // earlier, with the same actor and time. `file` has the bytes if the key belongs to a new LFS
+  // file.
   Status SetKey(const txn::CommittedChange& change, const std::string& key,
                 std::optional<std::string> value,
                 std::unique_ptr<objects::QuarantinedPack> file = nullptr);
-  // Objects without a change.
+  // Adds objects that belong to no change.
   Status AddPack(std::unique_ptr<objects::QuarantinedPack> pack);
-  // Creates the consumers that have read all.
+  // Creates the remaining consumers, which had read all changes.
   Status AddLastConsumers();
   // Commits what was added, and returns once it is applied.
   Status Flush();
 
-  // Of what is committed.
+  // Returns the progress of the committed changes.
   const Progress& progress() const { return committed_; }
-  // References that have an earlier value, because the archive lacks the objects of their last one.
+  // Returns the references that have an earlier value, because the archive lacks the objects of
+  // their last one.
   std::vector<std::string> lacking() const;
-  // The keys of LFS and of what the repository lacks, after all that was set. A base replaces them.
+  // Returns the LFS keys and the keys that mark omitted files and values, including uncommitted
+  // updates. A base replaces them.
   const std::map<std::string, std::string>& keys() const { return keys_; }
 
  private:
@@ -104,19 +111,22 @@ class Replay {
   cluster::Repository& repository_;
   Options options_;
 
-  // As they are after all that was added.
-  std::map<std::string, txn::RefValue> refs_;  // With HEAD.
+  // The following members include all changes that were added, committed or not.
+  std::map<std::string, txn::RefValue> refs_;
   std::map<std::string, std::vector<std::string>> config_;
   std::map<std::string, std::string> keys_;
   Progress added_;
-  std::optional<std::string> stored_;  // The value of the key.
+  // The value of the key restore/progress.
+  std::optional<std::string> stored_;
 
   std::vector<KeyMove> unstaged_;
   std::vector<Staged> batch_;
   std::set<std::string> batch_ids_;
   std::size_t batch_moves_ = 0;
-  std::size_t batch_bytes_ = 0;  // Of its moves and LFS files, and of the files in unstaged_.
-  bool ends_batch_ = false;      // With the next transaction.
+  // The size of the batch's moves and LFS files, and of the files in `unstaged_`.
+  std::size_t batch_bytes_ = 0;
+  // True if the next transaction must be the last of its batch.
+  bool ends_batch_ = false;
   Progress committed_;
 };
 

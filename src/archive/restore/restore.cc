@@ -699,7 +699,7 @@ class Restorer {
     return Ok();
   }
 
-  // Also if the manifest is damaged, and does not say that this is a fork.
+  // This also works if the manifest is damaged, and does not show that the repository is a fork.
   bool HasOthersPacks() const {
     const auto is_others = [this](const std::string& path) {
       return path.ends_with(".pack") && !path.starts_with(FolderOf(archived_.partition));
@@ -720,7 +720,8 @@ class Restorer {
   Lsn resumed_at_{};                      // Where an earlier attempt has ended.
   std::set<std::string> shared_added_;    // Packs of origins, which several segments may need.
   std::set<git::ObjectId> still_needed_;  // Purged objects that a reference reaches.
-  std::set<git::ObjectId> withheld_;      // Those for which references were set back.
+  // The purged objects for which references were set back.
+  std::set<git::ObjectId> withheld_;
   LaterSegments later_;
   bool withholds_purged_ = false;
   bool has_expired_ = false;

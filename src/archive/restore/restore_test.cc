@@ -407,7 +407,7 @@ TEST_F(RestoreTest, ARefusalOrALostMountIsNoDamage) {
   EXPECT_TRUE(RestoreAgain(files_).value().at("a").end);
   EXPECT_EQ(RestoredMain("a"), commits.back());
 
-  // A rehearsal is postponed, and expiry proves nothing.
+  // A restore test is postponed, and expiry proves nothing.
   Restore({.lsn = Lsn{1}});
   RestoreTestRequest request;
   request.repository = ReadContents(files_, {}).value().repositories.front();

@@ -18,8 +18,8 @@
 namespace quorate::archive {
 namespace {
 
-// Even the smallest rehearsal takes a tenth of a processor second, for its process and its scratch node. So the nodes that
-// share a repository together begin one rehearsal in this time, which is 1.3 million in 30 days.
+// Even the smallest restore test takes a tenth of a processor second, for its process and its scratch node. So the nodes that
+// share a repository together begin one restore test in this time, which is 1.3 million in 30 days.
 constexpr std::chrono::seconds kBetweenRestoreTests(2);
 constexpr std::chrono::minutes kRecordsReadEvery(1);
 constexpr std::chrono::hours kFirstRestoreTestAfter(1);  // An import has ended by then.
@@ -151,7 +151,8 @@ Status RestoreTester::SetMetrics() {
   return Ok();
 }
 
-// Of the repositories with a replica here. Attempts without a verdict do not count as done.
+// Considers the repositories with a replica on this node. Attempts without a verdict do not count
+// as done.
 Result<std::int64_t> RestoreTester::FindOverdueSeconds() const {
   const std::int64_t now = Now();
   const std::int64_t interval = options_.interval.count();
@@ -197,7 +198,7 @@ Status RestoreTester::TestNext() {
   return Ok();
 }
 
-// Those that are due within so many seconds, the most urgent one last.
+// Returns the repositories that are due within `within` seconds, the most urgent one last.
 Result<std::vector<PartitionId>> RestoreTester::ListDue(std::int64_t within) const {
   const std::int64_t now = Now();
   RestoreTestIndex::Waiting waiting =
@@ -228,7 +229,7 @@ bool RestoreTester::IsDue(const RestoreTestIndex::Times& record, std::int64_t no
          record.since + options_.interval.count() <= now;
 }
 
-// Nothing: it is left to another node.
+// Returns nullopt if the test is left to another node.
 Result<std::optional<RestoreTestRecord>> RestoreTester::Claim(PartitionId partition) {
   const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
   const std::string archive = QUORATE_TRY(FindArchiveId(meta));
@@ -241,7 +242,7 @@ Result<std::optional<RestoreTestRecord>> RestoreTester::Claim(PartitionId partit
       (record->since > Now() && deps_.metadata.wall_clock.Warning())) {
     return std::optional<RestoreTestRecord>();
   }
-  // A rehearsal that is dated in the future is due now, and stays so until one passes.
+  // A restore test that is dated in the future is due now, and stays so until one passes.
   if (env::WallClock::IsFarAhead(std::chrono::seconds(record->since),
                                  std::chrono::seconds(Now()))) {
     record->since =
@@ -257,7 +258,7 @@ Result<std::optional<RestoreTestRecord>> RestoreTester::Claim(PartitionId partit
   return claimed ? record : std::nullopt;
 }
 
-// Without its mount, every file looks missing. During a contest, the archiver still replaces the other server's files.
+// Without its mount, every file looks missing. During a writer conflict, the archiver still replaces the other server's files.
 Status RestoreTester::CheckTarget(const std::string& archive) const {
   QUORATE_TRY(ArchiveIdentity::CheckIsOwn(files_, deps_.metadata));
   const txn::Snapshot meta = QUORATE_TRY(deps_.metadata.meta.LocalSnapshot());
@@ -267,7 +268,7 @@ Status RestoreTester::CheckTarget(const std::string& archive) const {
   return Ok();
 }
 
-// Fails like a RestoreTestRunner. It holds no snapshot during the trial, because that would keep purged bytes on the disk.
+// Fails like a RestoreTestRunner. It holds no snapshot during the test, because that would keep purged bytes on the disk.
 Status RestoreTester::TestOne(PartitionId partition, const std::string& archive) {
   std::optional<ArchivedPosition> position;
   {
@@ -312,7 +313,7 @@ Result<Lsn> RestoreTester::FindArchivedEntry(
                "the archive has no position in the history of this replica yet");
 }
 
-// A real restore has only the manifest, so the rehearsal takes nothing from the catalog.
+// A real restore has only the manifest, so the restore test takes nothing from the catalog.
 Result<ArchivedRepository> RestoreTester::FindInManifest(
     PartitionId partition, const std::optional<ArchivedPosition>& position) {
   const auto is_known = [&] {
@@ -325,11 +326,11 @@ Result<ArchivedRepository> RestoreTester::FindInManifest(
   if (is_known()) {
     return std::move(manifest_.extract(partition).mapped());  // Another attempt reads it again.
   }
-  // The manifest follows the position. If it never does, the archiver and the age of the rehearsal report that.
+  // The manifest follows the position. If it never does, the archiver and the age of the restore test report that.
   return Error(Code::kUnavailable, "the manifest lacks the repository or its present timeline");
 }
 
-// The repositories that this node may rehearse before it reads the manifest again.
+// The repositories that this node may test before it reads the manifest again.
 Result<std::set<PartitionId>> RestoreTester::ListUpcoming() const {
   std::vector<PartitionId> due = QUORATE_TRY(ListDue(Scaled(kManifestServesFor)));
   std::set<PartitionId> upcoming;
@@ -341,7 +342,7 @@ Result<std::set<PartitionId>> RestoreTester::ListUpcoming() const {
   return upcoming;
 }
 
-// Damage fails this rehearsal. The next one finds a new manifest.
+// Damage fails this restore test. The next one finds a new manifest.
 Status RestoreTester::ReadManifest(PartitionId partition, bool must_exist) {
   std::set<PartitionId> wanted = QUORATE_TRY(ListUpcoming());
   wanted.insert(partition);
@@ -384,7 +385,7 @@ Status RestoreTester::Record(PartitionId partition, RestoreTestRecord record, co
     record.reason = error.message();
   } else {
     logger.Warn("rehearsal postponed", {{"repository", *name}, {"reason", error.message()}});
-    // Only a rehearsal that passes ends a failure.
+    // Only a restore test that passes ends a failure.
     if (error.code() == Code::kResourceExhausted &&
         record.state != RestoreTestRecord::State::kFailed) {
       record.state = RestoreTestRecord::State::kNoSpace;

@@ -1,9 +1,10 @@
-// RestoreTester restores every repository from the archive on trial, once in an interval, and compares the result with the
-// state that the server had at that entry.
+// RestoreTester runs a restore test of every repository once per interval, and compares the result
+// with the state that the server had at the same entry.
 //
-// The leader of the meta partition gives each repository a record (trial_records.h). Any node with a replica may claim
-// one that is due, and rehearses one at a time. It reads only its store, so a sleeping repository sleeps on. If the node
-// dies, its claim lapses. Two rehearsals of one repository cost time, and do no harm.
+// The leader of the meta partition gives each repository a record (restore_test_records.h). Any
+// node with a replica may claim a test that is due, and runs one test at a time. The node reads
+// only its store, so a sleeping repository stays asleep. If the node dies, its claim lapses. Two
+// tests of one repository cost time but do no harm.
 #pragma once
 
 #include <chrono>
@@ -32,15 +33,18 @@ class RestoreTester {
   static constexpr int kThreads = 2;
 
   struct Options {
-    std::chrono::seconds interval = kDefaultRestoreTestInterval;  // 0: there are no rehearsals.
-    bool has_expiry = false;  // Otherwise the last verdict of expiry is obsolete.
+    // An interval of 0 turns restore tests off.
+    std::chrono::seconds interval = kDefaultRestoreTestInterval;
+    // If false, the last recorded outcome of expiry is obsolete and is removed.
+    bool has_expiry = false;
   };
-  // All references outlive it.
+  // All references must outlive this object.
   struct Deps {
     const cluster::Metadata& metadata;
     cluster::RepositoryManager& repositories;
     RestoreTestRunner restore_test;
-    cluster::PeriodicTasks::Deps tasks;  // Its pool may block.
+    // The tasks need a pool whose threads may block.
+    cluster::PeriodicTasks::Deps tasks;
     std::stop_token cancelled;
     std::shared_ptr<RestoreTestIndex> index =
         std::make_shared<RestoreTestIndex>(metadata);  // The status may share it.
@@ -48,13 +52,15 @@ class RestoreTester {
   RestoreTester(ArchiveFiles files, Options options, Deps deps);
 
   void Start();
-  // Blocks. The caller requests `cancelled` first.
+  // Blocks until the tasks have ended. The caller must request a stop on `cancelled` first.
   void Stop();
 
-  // The two tasks that Start() schedules. Each blocks, and runs on one thread at a time.
-  // Sets the metrics. On the leader of the meta partition it also adds and removes records.
+  // Start() schedules the next two methods. Each blocks, and runs on one thread at a time.
+  //
+  // KeepRecords() sets the metrics. On the leader of the meta partition it also adds and removes
+  // records.
   Status KeepRecords();
-  // Rehearses one repository, if any is due.
+  // Tests one repository, if any is due.
   Status TestNext();
 
  private:
@@ -76,7 +82,7 @@ class RestoreTester {
                 std::int64_t begun);
 
   std::int64_t Now() const { return deps_.metadata.wall_clock.NowSeconds(); }
-  // A pause in seconds, shortened for a short interval.
+  // Returns `pause` in seconds, shortened if the test interval is short.
   std::int64_t Scaled(std::chrono::seconds pause) const;
 
   const ArchiveFiles files_;
@@ -85,10 +91,11 @@ class RestoreTester {
   cluster::PeriodicTasks keeping_;
   cluster::PeriodicTasks testing_;
 
-  // Of TestNext().
-  std::vector<PartitionId> due_;  // The most urgent one last.
+  // TestNext() owns the following members.
+  std::vector<PartitionId> due_;
   std::int64_t searched_at_ = 0;
-  // For the next rehearsals. Reading it may take thousands of requests.
+  // The manifest's records for the next tests. They are cached, because reading the manifest may
+  // take thousands of requests.
   std::map<PartitionId, ArchivedRepository> manifest_;
   std::int64_t manifest_read_at_ = 0;
 };

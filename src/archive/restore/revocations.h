@@ -14,24 +14,30 @@ namespace quorate::archive {
 
 struct RevocationOptions {
   std::int64_t now_unix_micros = 0;
-  bool revives = false;  // The revocations are only listed.
+  // If true, the revocations are listed but not applied.
+  bool revives = false;
 };
 
 struct Revocations {
-  std::vector<std::string> rights{};  // What was revoked, for people.
-  LaterNames later_names{};           // For PlanMoves().
-  // A damaged later manifest may have revoked more. Unless they are revived, its error is also in ServerState::damage.
+  // Descriptions of the revoked rights.
+  std::vector<std::string> rights{};
+  // The input for PlanMoves().
+  LaterNames later_names{};
+  // True if a later manifest is damaged, and may have revoked more. Unless `revives` is set, its
+  // error is also in ServerState::damage.
   bool may_be_more = false;
 };
 
-// Changes `server`. If the server has got users since, it also gets one here, so that it does not admit everybody.
+// Removes the revoked rights from `server`. If the server has got users since the moment, the
+// restored state gets a user too, so that it requires authentication.
 Result<Revocations> RepeatRevocations(const ArchiveFiles& files, const RevocationOptions& options,
                                       ServerState& server);
 
 // Adds a user without rights or credentials, unless there is a user.
 void KeepAuthenticationOn(ServerRecords& records, std::int64_t now_unix_micros);
 
-// Whether the restored server has users, but no administrator with an unrestricted token or an account at a provider.
+// Returns whether the restored server has users, but no administrator with an unrestricted token or
+// an account at a provider. Damaged manifests also give true.
 bool LacksAdministrator(const ServerState& server, std::int64_t now_unix_micros);
 
 }  // namespace quorate::archive

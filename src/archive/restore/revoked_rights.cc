@@ -17,7 +17,7 @@
 namespace quorate::archive {
 namespace {
 
-// Nothing: the record is absent or cannot be read. Either gives no rights.
+// Returns nullopt if the record is absent or cannot be read. Neither case gives any rights.
 template <class Record>
 std::optional<Record> FindRecord(const ServerRecords& records, const access::Key& key,
                                  Result<Record> (*decode)(std::string_view)) {
@@ -57,7 +57,7 @@ class RightsComparison {
     }
   }
 
-  // Nothing: the record stays as it is.
+  // Returns nullopt if the record stays as it is.
   std::optional<Revoked> Compare(const access::Key& key) const;
 
  private:

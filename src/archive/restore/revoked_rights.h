@@ -14,26 +14,31 @@
 
 namespace quorate::archive {
 
-// The partition and the random id. A rename changes neither.
+// Identifies a repository by its partition and its random id. A rename changes neither.
 using RepositoryKey = std::pair<PartitionId, std::uint64_t>;
-// Skips the records that cannot be read.
+// Returns the name of each repository. It skips records that cannot be read.
 std::map<RepositoryKey, std::string> FindRepositoryNames(const ServerRecords& records);
 
-// What a deleted repository had before its deletion, which has removed its mirrors and its former names.
+// The state of a deleted repository before its deletion, which removed its mirrors and its former
+// names.
 struct LastState {
   std::string name{};
-  std::string mirrors{};  // The encoded record; empty: it had none.
+  // The encoded record of the mirrors, or empty if the repository had none.
+  std::string mirrors{};
 };
 using LastStates = std::map<RepositoryKey, LastState>;
 
 struct Revoked {
-  std::optional<std::string> value{};  // What remains of the record; nothing: it is removed.
-  std::vector<std::string> rights{};   // For people. Empty if nothing usable is lost.
+  // The remaining value of the record, or nullopt if the record is removed.
+  std::optional<std::string> value{};
+  // Descriptions of the lost rights. The list is empty if no usable right is lost.
+  std::vector<std::string> rights{};
 
   friend bool operator==(const Revoked&, const Revoked&) = default;
 };
 
-// By the key of the record. A deleted repository that `deleted` lacks is presumed to have kept its name, and no mirror.
+// Returns the revocations by the key of the affected record. A deleted repository that is not in
+// `deleted` is presumed to have kept its name and to have had no mirror.
 std::map<std::string, Revoked> FindRevoked(const ServerRecords& moment, const ServerRecords& later,
                                            const LastStates& deleted, std::int64_t now_unix);
 

@@ -111,7 +111,7 @@ class ServerRestorer {
 
   // Each generation of forks after its origins.
   Status Run(const Contents& contents) {
-    // A trial keeps no repository, and so gains nothing by other origins than the recorded ones.
+    // A caller with `use_` keeps no repository, and so gains nothing by other origins than the recorded ones.
     chosen_ = use_ ? std::map<PartitionId, PartitionId>() : ChooseOrigins(contents);
     if (options_.with_consumers && !use_) {
       hooks_.emplace(contents);
@@ -216,7 +216,7 @@ class ServerRestorer {
       options.hooks = FindHookPositions(*hooks_, archived);
     }
     Restored restored = RestoreRepository(files_, archived, options, node_, *repository);
-    // It has a pack for each segment, and each of its forks would join those again. A failure only costs that space.
+    // It has a pack for each segment, and each of its forks would repack those again. A failure only costs that space.
     if (restored.end && !use_ && origins_.contains(archived.partition) &&
         repository->transactions().SyncObjects()) {
       static_cast<void>(repository->Repack({}));
@@ -246,7 +246,7 @@ bool IsOwnerMissing(const std::string& owner, const ServerRecords& records) {
 }
 
 // The epochs of the archived catalog mean nothing in the new one. The restored entries have no epoch, so a hook without a
-// restored position starts after them. Mirrors pause, so that a rehearsal pushes nothing old.
+// restored position starts after them. Mirrors pause, so that a test of the restore pushes nothing old.
 Status AdaptToNewServer(const access::Key& key, const ServerRecords& records, std::string& value) {
   if (key.kind == access::Key::Kind::kWebhook) {
     access::Webhook webhook = QUORATE_TRY(access::DecodeWebhook(value));

@@ -13,17 +13,21 @@
 namespace quorate::archive {
 
 struct StateDigest {
-  std::string refs{};  // With HEAD.
+  // The digest of the references, including HEAD.
+  std::string refs{};
   std::string config{};
-  std::string lfs{};  // Files and locks.
+  // The digest of the LFS files and locks.
+  std::string lfs{};
 };
 
-// After the entry `at`. Blocks. REQUIRES: `snapshot` contains that entry.
+// Returns the digest of the state after the entry `at`. Blocks. REQUIRES: `snapshot` contains that
+// entry.
 Result<StateDigest> DigestOfState(const txn::Snapshot& snapshot, RepositoryId repository, Lsn at);
-// Of a repository that was just restored. The LFS files that the restore has left out count as present.
+// Returns the digest of a repository that was just restored. LFS files that the restore has left
+// out count as present.
 Result<StateDigest> DigestOfRestored(const txn::Snapshot& snapshot, RepositoryId repository);
 
-// kCorruption: the message names the part that differs.
+// Fails with kCorruption if the digests differ. The message names the part that differs.
 Status CompareStates(const StateDigest& restored, const StateDigest& live, Lsn at);
 
 }  // namespace quorate::archive

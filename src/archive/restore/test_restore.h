@@ -1,5 +1,6 @@
-// A trial restores one repository into a scratch node, checks the result, and throws it away. It is the evidence of
-// expiry and of rehearsals. It runs RestoreRepositories(), like `quorate restore` and `quorate backup verify`.
+// A restore test restores one repository into a scratch node, checks the result, and discards it.
+// Expiry runs one before it deletes files, and RestoreTester runs them periodically. The test uses
+// RestoreRepositories(), like `quorate restore` and `quorate backup verify`.
 //
 // Calls block.
 #pragma once
@@ -25,12 +26,12 @@ struct RestoreTestRequest {
   ArchivedRepository repository{};
   std::vector<SegmentName> segments{};  // RestoreOptions::segments
 
-  // For another process of the same program.
+  // Encodes the request for another process of the same program.
   std::string Encode() const;
   static std::optional<RestoreTestRequest> Decode(std::string_view bytes);
 };
 
-// As in Restored.
+// A copy of the members of Restored with the same names.
 struct RestoreTestReport {
   Lsn last{};
   Lsn compared{};
@@ -38,18 +39,20 @@ struct RestoreTestReport {
   std::set<std::string> packs_read{};
 };
 
-// Provides the scratch node, and calls RunRestoreTest().
-//   kCorruption          the repository cannot be restored
-//   kResourceExhausted   it does not fit on the disk or in memory, or the scratch folder cannot be used
+// A runner provides the scratch node, and calls RunRestoreTest().
+// - kCorruption: the repository cannot be restored.
+// - kResourceExhausted: the repository does not fit on the disk or in memory, or the scratch folder
+//   cannot be used.
 // Any other error proves nothing about the archive.
 using RestoreTestRunner = std::function<Result<RestoreTestReport>(const RestoreTestRequest&)>;
 
-// `scratch` has no repositories. `pace` is that of RestoreOptions.
+// `scratch` must have no repositories. `pace` becomes RestoreOptions::pace.
 Result<RestoreTestReport> RunRestoreTest(const ArchiveFiles& files,
                                          const RestoreTestRequest& request, cluster::Node& scratch,
                                          const std::function<Status(std::size_t bytes)>& pace);
 
-// About the least that a trial writes, from a listing alone. It leaves out LFS files and the packs of an origin.
+// Estimates the least number of bytes that a restore test writes, from a listing alone. The
+// estimate omits LFS files and the packs of an origin.
 Result<std::uint64_t> EstimateRestoreTestBytes(const ArchiveFiles& files,
                                                const RestoreTestRequest& request);
 

@@ -146,7 +146,7 @@ void TightenProtection(const git::RefProtection* before, const git::RefProtectio
       found.rights.push_back(
           fmt::format("the right of {} to {} {}", fmt::join(lost, ", "), act.right, after.pattern));
     }
-    // A new rule needs all three variables, because two of them default to nobody.
+    // A new rule needs all three variables, because two of them default to `nobody`.
     if (!lost.empty() || before == nullptr) {
       const Result<std::vector<std::string>> values = git::FormatHolders(kept);
       merged[fmt::format("{}{}.{}", git::kProtectSection, after.pattern, act.variable)] =

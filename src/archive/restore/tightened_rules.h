@@ -8,15 +8,17 @@
 
 namespace quorate::archive {
 
-// The values of a repository or a prefix, by canonical name.
+// The configuration values of a repository or a prefix, by canonical variable name.
 using Variables = std::map<std::string, std::vector<std::string>>;
 
 struct TightenedRules {
-  Variables changes{};                // A variable without values is removed.
-  std::vector<std::string> rights{};  // For people.
+  Variables changes{};  // A variable without values is removed.
+  // Descriptions of the rights that were taken away.
+  std::vector<std::string> rights{};
 };
 
-// With the changes, `moment` allows only what both states allow. Users and groups are compared by name, not by members.
+// Returns the changes after which `moment` allows only what both states allow. Users and groups are
+// compared by name, not by members.
 TightenedRules FindTightenedRules(const Variables& moment, const Variables& later);
 
 }  // namespace quorate::archive

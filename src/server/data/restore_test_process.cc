@@ -27,7 +27,8 @@ namespace {
 
 using RestoreTestResult = Result<archive::RestoreTestReport>;
 
-// For the scratch node's store, and for what is written between two looks at the disk.
+// The space for the scratch node's store, and for the data that is written between two checks of
+// the disk.
 constexpr env::FreeSpace kRestoreTestHeadroom{.bytes = 256 << 20, .files = 1000};
 constexpr std::chrono::milliseconds kRestoreTestWatchPause(50);
 constexpr std::chrono::minutes kRestoreTestTimeout(1);
@@ -167,7 +168,7 @@ RestoreTestResult AskRestoreTestProcess(const RestoreTestOptions& options,
                       : RestoreTestResult(std::move(answer.report));
 }
 
-// What an earlier trial has left could stand in for files that the archive lacks.
+// The leftovers of an earlier restore test could stand in for files that the archive lacks.
 Status MakeEmptyDirectory(env::FileSystem& disk, const std::string& directory) {
   QUORATE_TRY(disk.RemoveAll(directory));
   return CreatePrivateDirectory(directory);

@@ -485,7 +485,7 @@ Status Archiver::RecordPositions() {
     }
   }
   lock.Unlock();
-  // Removing positions is safe: a partition number is not used again, and earlier manifests keep their copies.
+  // Removing positions is safe: a partition id is not used again, and earlier manifests keep their copies.
   const KeyValues keys = server_.TakeKeys();
   if (Status committed =
           keys.empty() ? Ok() : CommitKeys(deps_.node.meta(), keys, cancelled_.get_token());
@@ -650,7 +650,7 @@ void Archiver::Note(const std::string& what, std::string& failure, const Status&
     return;
   }
   failing_.Add((done ? 0 : 1) -
-               (failure.empty() ? 0 : 1));  // Whoever reads the log finds it there.
+               (failure.empty() ? 0 : 1));  // The metric changes before the log line.
   failure = reason;
   if (done) {
     deps_.logger.Info("archived again", {{"what", what}});

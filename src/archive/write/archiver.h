@@ -2,9 +2,9 @@
 // the archive lacks of all replicas of this node.
 //
 //   a round, each second   reads only this node's store: finds what has changed, and sets the metrics
-//   the control task       checks the target and its writers (tenure.h), records positions (positions.h), and writes the files below server/
+//   the control task       checks the target and its writers (writer_epoch.h), records positions (positions.h), and writes the files below server/
 //   workers                one repository each: compare it with the archive in every term, and write its next segment
-//   the housekeeping task        one at a time, because it may take long: a joint segment or a base
+//   housekeeping           one at a time, because it may take long: a merged segment or a base
 //   expiry                 on the leader of the meta partition (expiry_job.h)
 //
 // A target that hangs stops all but the rounds, so the lag still grows. A repository is opened only if something must be
@@ -50,69 +50,91 @@ namespace quorate::archive {
 class Archiver {
  public:
   static constexpr int kWorkers = 4;
-  // Also for the rounds, the control task, the housekeeping task, expiry, and one more worker for CatchUp().
+  // Besides the workers, there is a thread each for the rounds, the control task, the housekeeping
+  // task, expiry, and an extra worker for CatchUp().
   static constexpr int kThreads = kWorkers + 5;
 
-  // All outlive it.
+  // All references must outlive this object.
   struct Deps {
     cluster::Node& node;
-    env::StrandPool& pool;  // May block. Of its own.
+    // A pool that only the archiver uses. Its threads may block.
+    env::StrandPool& pool;
     env::Timers& timers;
     const env::Clock& clock;
     env::Random& random;
     env::Logger& logger;
     env::Metrics& metrics;
-    RestoreTestRunner restore_test{};  // For expiry. Required with a retention time.
+    // Expiry runs restore tests with this. It is required with a retention time.
+    RestoreTestRunner restore_test{};
   };
-  // `keep` is the retention time; 0: nothing is ever deleted.
+  // `keep` is the retention time. If it is 0, nothing is ever deleted.
   Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps);
   ~Archiver() { Stop(); }
 
   Archiver(const Archiver&) = delete;
   Archiver& operator=(const Archiver&) = delete;
 
-  // Also tells the node of itself.
+  // Registers the archiver with the node (cluster::ArchiveLink), and starts the rounds.
   void Start();
-  // The last round of a planned stop: archives what is left, and a manifest. Logs and returns whether that took less than `timeout`.
+  // Archives the remaining changes and a manifest at a planned stop. Returns whether that succeeded
+  // within `timeout`, and logs a warning if not.
   bool Finish(std::chrono::nanoseconds timeout);
-  // Waits for what is under way. The caller cancels `files` first, if the target may hang.
+  // Waits for running work. If the target may hang, the caller must cancel `files` first.
   void Stop();
 
   cluster::ArchiveDescription Describe() const;
 
  private:
-  // What the archive lacks of one replica.
+  // The distance by which the archive lags behind one replica.
   struct Lag {
     Lsn archived{};
-    std::optional<std::int64_t>
-        oldest{};            // The time of the first change after that, in microseconds.
-    bool is_certain = true;  // Otherwise the archive may have more, or another history.
+    // The time of the first change after `archived`, in microseconds.
+    std::optional<std::int64_t> oldest{};
+    // If false, the archive may have more changes, or another history.
+    bool is_certain = true;
   };
-  // A repository that this node leads, or that needs work. Times are those of Now().
+  // The state of a repository that this node leads, or that needs work. Times come from Now().
   struct Entry {
-    std::string name;  // For messages. It may be a former one.
+    // The name for messages. It may be a former name.
+    std::string name;
     Lag lag{};
-    Lsn seen{};  // What was applied when a round measured the lag.
+    // The applied LSN at which a round measured the lag.
+    Lsn seen{};
     bool led = false;
     bool due = false;
     bool running = false;
-    bool unchecked = false;  // The status is unknown until a worker has finished it once.
-    bool compares = false;   // With the archive, although its position may say that all is there.
-    bool must_open = false;  // Its log may have changes that the stored state lacks.
-    int urgent = 0;          // Calls of CatchUp() that wait.
+    // True while the status is unknown, until a worker has finished this repository once.
+    bool unchecked = false;
+    // True if a worker must compare the replica with the archive, even if its position shows that
+    // all is archived.
+    bool compares = false;
+    // True if the log may have changes that the stored state lacks.
+    bool must_open = false;
+    // The number of waiting calls of CatchUp().
+    int urgent = 0;
     std::int64_t due_since = 0;
     std::int64_t not_before = 0;
-    std::int64_t wakes_at = 0;         // Until then the former leader's node may archive it.
-    std::int64_t recheck_at = 0;       // It becomes due again; 0: it does not.
-    std::int64_t housekeeping_at = 0;  // Not before.
-    // Its base waits so long for that of its origin; 0: it does not.
+    // This node does not wake the repository before this time, because the former leader's node may
+    // archive it.
+    std::int64_t wakes_at = 0;
+    // The time at which the entry becomes due again, or 0 for never.
+    std::int64_t recheck_at = 0;
+    // The earliest time for the next merge or base.
+    std::int64_t housekeeping_at = 0;
+    // The fork's base waits until this time for the base of its origin. It is 0 if there is no
+    // wait.
     std::int64_t origin_until = 0;
-    std::int64_t recorded_until = 0;                  // RecordAwaited() need not look at it before.
-    std::shared_ptr<ArchivedState> archived_state{};  // The worker that runs owns it.
-    std::uint32_t timeline = 0;                       // Of `archived_state`; 0: there is none.
+    // RecordAwaited() need not examine the repository before this time.
+    std::int64_t recorded_until = 0;
+    // The running worker owns this state.
+    std::shared_ptr<ArchivedState> archived_state{};
+    // The timeline of `archived_state`, or 0 if that is null.
+    std::uint32_t timeline = 0;
     std::uint32_t timeline_noticed = 0;
-    bool fits_position = false;  // Neither has changed since they were compared.
-    Term term{};                 // In which it was compared.
+    // True if neither `timeline` nor the recorded position has changed since the two were compared.
+    bool fits_position = false;
+    // The term in which the replica was compared with the archive.
+    Term term{};
     std::string failure{};
   };
   enum class Next : std::uint8_t { kNothing, kAtOnce, kLater };
@@ -164,7 +186,7 @@ class Archiver {
   Result<bool> AwaitArchived(const cluster::StoredRepository& stored,
                              std::chrono::nanoseconds deadline);
 
-  // For pauses. It does not follow a clock that is set.
+  // Returns seconds for scheduling. The value does not follow a step of the wall clock.
   std::int64_t Now() const {
     return begun_unix_micros_ / 1'000'000 +
            (deps_.clock.Monotonic() - begun_) / std::chrono::seconds(1);
@@ -187,8 +209,8 @@ class Archiver {
   WriterEpoch writer_epoch_;
   ServerWriter server_;
   ListedPartitions listed_;  // The control task updates it when a deletion asks.
-  ExpiryJob
-      expiry_;  // Of the expiry task while `expires_` is set, and otherwise of the control task.
+  // The expiry task owns this while `expires_` is set, and the control task otherwise.
+  ExpiryJob expiry_;
   KnownTips known_tips_{4 << 20};
   const std::unique_ptr<env::Strand> strand_;
   std::atomic<int> tasks_{0};
@@ -196,22 +218,24 @@ class Archiver {
   std::atomic<bool> finished_{false};
   std::atomic<bool> usable_{false};
   std::atomic<bool> yielded_{false};
-  std::atomic<bool> watched_last_{false};  // Since Finish() was called.
-  std::atomic<bool> distrusts_{
-      false};  // The archive has had another history, and some replicas have yet to be compared.
+  // True once the control task has run since Finish() was called.
+  std::atomic<bool> watched_last_{false};
+  // True if the archive has had another history, and some replicas have yet to be compared.
+  std::atomic<bool> distrusts_{false};
   std::atomic<bool> controls_{false};
   std::atomic<bool> keeps_up_{false};
   std::atomic<bool> expires_{false};
   std::atomic<bool> wants_listed_{false};
   std::atomic<std::int64_t> next_check_{0};
-  std::atomic<std::int64_t> touched_at_{
-      0};  // Since when the control task waits for the target; 0: it does not.
+  // The time since which the control task has been waiting for the target, or 0.
+  std::atomic<std::int64_t> touched_at_{0};
 
-  // Used on strand_ alone.
+  // The following members are used only on `strand_`.
   std::unique_ptr<env::Timer> timer_;
   std::uint64_t led_cursor_ = 0;
   std::uint64_t closed_cursor_ = 0;
-  std::deque<PartitionId> to_measure_;  // After the start.
+  // The replicas that have yet to be measured after the start.
+  std::deque<PartitionId> to_measure_;
   std::deque<PartitionId> to_compare_;
   std::optional<std::int64_t> swept_at_;
   std::uint32_t swept_version_ = 0;
@@ -220,19 +244,21 @@ class Archiver {
   std::shared_ptr<cluster::KeyWatch> renewal_watch_;
   Renewals renewals_;
 
-  // Of the control task.
+  // The control task owns this member.
   bool has_tidied_ = false;
 
   mutable Mutex mutex_;  // Guards what follows.
   std::map<PartitionId, Entry> entries_ QUORATE_GUARDED_BY(mutex_);
   std::deque<PartitionId> ready_ QUORATE_GUARDED_BY(mutex_);
-  Writers writers_ QUORATE_GUARDED_BY(mutex_);  // At the last round.
+  // The writers as of the last round.
+  Writers writers_ QUORATE_GUARDED_BY(mutex_);
   int workers_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool measured_all_ QUORATE_GUARDED_BY(mutex_) = false;
-  std::chrono::nanoseconds known_at_ QUORATE_GUARDED_BY(mutex_);  // When the status was last known.
+  // The last time at which the status was known.
+  std::chrono::nanoseconds known_at_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, ArchivedPosition> to_record_ QUORATE_GUARDED_BY(mutex_);
-  std::map<std::string, std::string> failures_
-      QUORATE_GUARDED_BY(mutex_);  // Of what is not a repository.
+  // The failures that concern no single repository, by their subject.
+  std::map<std::string, std::string> failures_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::archive

@@ -1,4 +1,4 @@
-// What a worker of the Archiver does with one repository.
+// The steps that a worker of the Archiver takes for one repository.
 #include <fmt/format.h>
 
 #include <algorithm>

@@ -17,21 +17,24 @@ class ClockSteps {
  public:
   // Returns whether the clock has been set by more than kClockSlack since the last call.
   bool Note(std::chrono::nanoseconds monotonic, std::chrono::microseconds wall);
-  // Of the last call, in microseconds.
+  // Returns the wall time of the last Note(), in microseconds.
   std::int64_t reading() const { return last_ ? last_->monotonic + last_->offset : 0; }
-  // What the clock shows at another time, unless it is set.
+  // Returns the wall time that the clock will show at `monotonic`, unless it is set meanwhile.
   std::int64_t ReadingAt(std::chrono::nanoseconds monotonic) const {
     return last_ ? monotonic / std::chrono::microseconds(1) + last_->offset : 0;
   }
-  // The clock is so far ahead of most nodes. If its last step explains that, the step has begun a fault.
+  // Notes that the clock is `ahead` of most nodes by this much. If its last step explains the
+  // difference, that step has begun a fault.
   void NoteDifference(std::chrono::microseconds ahead);
-  // env::WallClock::FindError(). Without a step, the error was there at the start.
+  // Notes the result of env::WallClock::FindError(). Without a step, the error existed at the
+  // start.
   void NoteError(std::chrono::microseconds error);
-  // The times in which the clock was away from the other nodes, or from a setting to which it has returned.
+  // Returns and clears the periods in which the clock differed from the other nodes, or from a
+  // setting to which it has returned.
   std::vector<ClockFault> TakeFaults();
 
  private:
-  // In microseconds.
+  // One reading of both clocks, in microseconds.
   struct Reading {
     std::int64_t monotonic = 0;
     std::int64_t offset = 0;  // The wall clock minus the monotonic one.
@@ -44,9 +47,11 @@ class ClockSteps {
 
   void AddFault(const Step& step, std::int64_t until_monotonic, std::int64_t right_offset);
 
-  std::optional<Reading> first_;  // Until the clock is set, or the start has its fault.
+  // The first reading. It is cleared when the clock is set, or a fault is recorded for the start.
+  std::optional<Reading> first_;
   std::optional<Reading> last_;
-  std::vector<Step> steps_;  // The latest ones that no other has undone.
+  // The latest steps that no other step has undone.
+  std::vector<Step> steps_;
   std::vector<ClockFault> faults_;
 };
 

@@ -23,7 +23,7 @@
 namespace quorate::archive {
 namespace {
 
-// Not after each trial, because a confirmation lists the manifests of a day.
+// Expiry does not delete after each restore test, because a confirmation lists the manifests of a day.
 constexpr std::chrono::minutes kDeletesEvery(5);
 
 // The files of one timeline, with packs and claims. Older ones come first.
@@ -41,7 +41,8 @@ Result<std::optional<ClusterProgress>> ReadNewestProgress(
 
 // Where the retention time begins.
 struct RetentionStart {
-  std::size_t index = 0;         // Of the manifest that was the newest one then.
+  // The index of the manifest that was the newest one then.
+  std::size_t index = 0;
   std::int64_t unix_micros = 0;  // As the manifests around it are dated.
 };
 
@@ -149,16 +150,16 @@ class ExpiryPlanner {
     return std::exchange(plan_.files, {});
   }
 
-  // kUnavailable if a trial has ended without a verdict.
+  // Returns kUnavailable if a restore test has ended without a verdict.
   const Status& postponed() const { return postponed_; }
-  // Of the newest manifest. Nothing: it has no running time.
+  // Returns the running time of the newest manifest, or nullopt if it has none.
   const std::optional<ClusterProgress>& newest() const { return newest_; }
 
  private:
-  // What the manifests of the retention time have of a partition.
+  // The name and origins of a partition, according to the manifests of the retention time.
   struct Listed {
     std::string name{};
-    std::set<PartitionId> origins{};  // Several, if the number was handed out twice.
+    std::set<PartitionId> origins{};  // Several, if the partition id was handed out twice.
   };
 
   // The state at the start and all later files stay. They name the repositories that some moment has.
@@ -416,7 +417,7 @@ class ExpiryPlanner {
     return Ok();
   }
 
-  // Its own pack and claim, and the packs of its origin.
+  // Keeps the segment's own pack and claim, and the packs of its origin.
   Status NoteNeeds(PartitionId partition, const SegmentName& name) {
     const Result<StoredSegment> read = ReadSegment(files_, partition, name);
     if (!read) {
@@ -431,7 +432,7 @@ class ExpiryPlanner {
     return Ok();
   }
 
-  // A read error may pass. The origins of a fork have lower numbers, so their packs are planned already.
+  // A read error may pass. The origins of a fork have lower partition ids, so their packs are planned already.
   Status KeepWhatItMayNeed(PartitionId partition, const SegmentName& unreadable,
                            const Error& error) {
     bool keeps_others = false;
@@ -558,7 +559,7 @@ Result<std::optional<std::int64_t>> Expire(ArchiveFiles& files, std::chrono::sec
     deleted_at = clock.SinceBoot();
     return Ok();
   };
-  // Once the replaced segments are gone, no later run repeats their trial.
+  // Once the replaced segments are gone, no later run repeats their restore test.
   ExpiryPlanner planner(files, keep, witnesses, progress);
   const ExpiryPlan plan = QUORATE_TRY(planner.Run([&] {
     return clock.SinceBoot() - deleted_at < kDeletesEvery ? Ok() : remove(planner.TakeFiles());

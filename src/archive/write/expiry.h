@@ -26,52 +26,61 @@
 
 namespace quorate::archive {
 
-// A retention time: "30d", "12h", or for a trial "90s". An empty text is 0, which keeps everything.
+// Parses a retention time such as "30d", "12h", or "90s" for experiments. An empty text gives 0,
+// which keeps everything.
 Result<std::chrono::seconds> ParseKeep(std::string_view text);
 
-// A server compares all repositories with the archive so often, and lets files expire so often.
+// Returns the interval at which a server compares all repositories with the archive and runs
+// expiry.
 std::chrono::seconds SweepInterval(std::chrono::seconds keep);
 
 struct ExpiryWitnesses {
   RestoreTestRunner restore_test;
-  // Whether the server has this repository now. Null: there is no server, and only the manifests know.
+  // Returns whether the server has this repository now. It is null without a server, and only the
+  // manifests count then.
   std::function<bool(PartitionId)> is_live{};
-  // Runs before each batch of deletions, because the trials may take hours.
+  // Runs before each batch of deletions, because the restore tests may take hours.
   std::function<Status()> confirm = [] { return Ok(); };
 };
 
-// Lets a later run continue one that is interrupted. An error ends the run.
+// These callbacks let a later run resume an interrupted one. An error of a callback ends the run.
 struct ExpiryProgress {
-  // Precedes the trial of a repository, in the order of partitions. False: its old files stay for now.
+  // Runs before the restore test of a repository, in the order of partitions. If it returns false,
+  // the repository's old files stay for now.
   std::function<Result<bool>(PartitionId)> may_try = [](PartitionId) { return true; };
   // Gets ExpiryPlan::CheckRefusals() of the refusals so far.
   std::function<Status(const Status&)> on_refusal = [](const Status&) { return Ok(); };
-  // The run has reached every repository.
+  // Runs when expiry has reached every repository.
   std::function<Status()> on_end = [] { return Ok(); };
 };
 
 struct ExpiryPlan {
-  // Paths and sizes, in the order in which they may be deleted: after each step the rest is intact.
+  // The paths and sizes of the expired files, in an order of deletion that leaves the rest intact
+  // after each step.
   std::vector<ListedFile> files;
-  // Why other files stay although they are old enough. Each begins with a repository.
+  // The reasons why other files stay although they are old enough. Each begins with a repository.
   std::vector<std::string> refusals;
-  // Every moment from this one on stays, in microseconds since 1970. Nothing: no manifest is old enough yet.
+  // Every moment from this time on stays restorable, in microseconds since 1970. It is nullopt if
+  // no manifest is old enough yet.
   std::optional<std::int64_t> since{};
 
-  // kCorruption if it has any.
+  // Fails with kCorruption if the plan has refusals.
   Status CheckRefusals() const;
 };
 
-// Whether the newest manifest has a running time. Otherwise nothing expires.
+// Returns whether the newest manifest has a running time. Otherwise nothing expires.
 Result<bool> CanExpire(const ArchiveFiles& files);
 
-// kCorruption: a file is damaged without which the plan could be wrong.
+// Fails with kCorruption if a file is damaged without which the plan could be wrong.
 Result<ExpiryPlan> PlanExpiry(const ArchiveFiles& files, std::chrono::seconds keep,
                               const ExpiryWitnesses& witnesses);
-// Deletes what PlanExpiry() returns, except the LFS files that a writer claims meanwhile. Fails in the same ways, and
-// at the end like CheckRefusals(). Returns ExpiryPlan::since. `clock` only measures the run.
-// It deletes replaced segments every few minutes, so an interrupted run keeps its progress. A trial that fails with
-// kUnavailable holds up only its repository, and that error is returned at the end.
+// Deletes the files that PlanExpiry() returns, except the LFS files that a writer claims meanwhile.
+// Fails like PlanExpiry(), and at the end like CheckRefusals(). Returns ExpiryPlan::since. `clock`
+// only measures the run.
+//
+// The call deletes replaced segments every few minutes, so an interrupted run keeps its progress. A
+// restore test that fails with kUnavailable holds up only its repository, and that error is
+// returned at the end.
 Result<std::optional<std::int64_t>> Expire(ArchiveFiles& files, std::chrono::seconds keep,
                                            const ExpiryWitnesses& witnesses,
                                            const env::Clock& clock,

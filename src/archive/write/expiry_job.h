@@ -1,8 +1,10 @@
-// ExpiryJob runs expiry on the leader of the meta partition, once in each SweepInterval(). The wall clock only schedules it.
+// ExpiryJob runs expiry on the leader of the meta partition, once in each SweepInterval(). The wall
+// clock only schedules it.
 //
-// The key archive/expiry has the schedule, so it outlasts restarts and changes of leaders. A pass may take several runs: after
-// an interruption the trials continue with the repository at which they stood. One that is interrupted twice waits for the
-// next pass. Calls block.
+// The key archive/expiry has the schedule, which therefore survives restarts and leader changes. A
+// pass may take several runs: after an interruption, the restore tests resume with the repository
+// at which they stopped. A repository whose test is interrupted twice waits for the next pass.
+// Calls block.
 #pragma once
 
 #include <chrono>
@@ -27,7 +29,7 @@ namespace quorate::archive {
 
 class ExpiryJob {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   struct Deps {
     ArchiveFiles& files;
     const ArchiveIdentity& identity;
@@ -39,21 +41,23 @@ class ExpiryJob {
     std::function<Status()> confirm_alone;  // WriterEpoch::ConfirmAlone()
     std::stop_token cancelled;
   };
-  // `keep` is the retention time; 0: it is never due.
+  // `keep` is the retention time. If it is 0, expiry is never due.
   ExpiryJob(std::chrono::seconds keep, Deps deps);
 
-  // These two are for one thread at a time.
+  // One thread at a time may call IsDue() and Run().
   Result<bool> IsDue();
-  // Logs its outcome.
+  // Runs or resumes a pass, and logs its outcome.
   void Run();
 
-  // Any thread. Reads only this node's store.
+  // Reports how overdue expiry is. It reads only this node's store, and is safe from any thread.
   Status SetMetric() const;
 
  private:
   struct Pass {
-    std::int64_t due = 0;  // In seconds since 1970.
-    PartitionId next{};    // Lower ones have had their trials.
+    // The time at which the pass is due, in seconds since 1970.
+    std::int64_t due = 0;
+    // The partition with which the pass resumes. Lower partitions have had their restore tests.
+    PartitionId next{};
     bool has_refusal = false;
 
     std::string Encode() const;
@@ -70,10 +74,12 @@ class ExpiryJob {
   const std::chrono::seconds interval_;
   const Deps deps_;
 
-  // Monotonic.
+  // The following times come from the monotonic clock.
   std::chrono::nanoseconds not_before_;
-  std::optional<std::chrono::nanoseconds> first_at_;  // Nothing: this process has had a run.
-  std::chrono::seconds pause_{0};                     // After a run that was interrupted.
+  // The time of the first run, or nullopt once this process has completed a run.
+  std::optional<std::chrono::nanoseconds> first_at_;
+  // The current backoff after an interrupted run.
+  std::chrono::seconds pause_{0};
 };
 
 }  // namespace quorate::archive

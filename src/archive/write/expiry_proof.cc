@@ -47,7 +47,7 @@ Result<std::set<std::string>> ProveRestorable(const ArchiveFiles& files, Partiti
                                               const RestoreTestRunner& restore_test) {
   RestoreTestRequest request;
   request.repository = QUORATE_TRY(ReadStart(files, partition, start));
-  // A later base, or a joint segment across this one, would let the restore go round it.
+  // A later base, or a merged segment across this one, would let the restore go round it.
   request.segments = {start};
   std::ranges::copy_if(timeline, std::back_inserter(request.segments),
                        [&start](const SegmentName& name) {

@@ -12,9 +12,9 @@
 
 namespace quorate::archive {
 
-// Restores `start` and all of `timeline` that follows it. The references must have the digests that the server wrote
-// into these segments, and a base must agree with the segment that it replaces.
-// Returns the paths of the files on which the proof rests. Fails like `trial`.
+// Restores `start` and all segments of `timeline` that follow it. The references must have the
+// digests that the server wrote into these segments, and a base must agree with the segment that it
+// replaces. Returns the paths of the files on which the proof rests. Fails like `restore_test`.
 Result<std::set<std::string>> ProveRestorable(const ArchiveFiles& files, PartitionId partition,
                                               const SegmentName& start,
                                               const std::vector<SegmentName>& timeline,

@@ -20,7 +20,8 @@ namespace {
 
 constexpr std::int64_t kPurgeMarginSeconds = kClockSlack / 1'000'000;
 constexpr std::chrono::seconds kOriginOpensWithin(5);
-// Of the commits that an origin has and its fork lacks. Beyond these the fork shares what was found until then.
+// Limits for the walk over the commits that an origin has and its fork lacks. Beyond them, the fork
+// shares what was found until then.
 constexpr std::uint64_t kOriginCommitsMax = 500'000;
 constexpr std::uint64_t kOriginCommitBytesMax = 512 << 20;
 
@@ -34,7 +35,7 @@ SegmentName NameOfPack(const SharedPack& pack) {
   return SegmentName::Parse(WordsOf(pack.path, '/').back()).value_or(SegmentName());
 }
 
-// Nothing: it is damaged.
+// Returns nullopt if the segment is damaged.
 Result<std::optional<Segment>> ReadIfIntact(const ArchiveFiles& files, PartitionId partition,
                                             const SegmentName& name) {
   Result<StoredSegment> read = ReadSegment(files, partition, name);
@@ -336,7 +337,7 @@ Result<bool> ForkSharing::IsCertainlyLater(std::int64_t written, std::int64_t pu
   return is_later;
 }
 
-// Null: this node has no replica that serves.
+// Returns null if this node has no replica that serves.
 objects::ObjectStore* ForkSharing::OpenObjects(PartitionId partition) {
   using Found = Result<std::shared_ptr<cluster::Repository>>;
   const bool is_new = !opened_.contains(partition);

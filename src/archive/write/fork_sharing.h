@@ -26,31 +26,35 @@
 
 namespace quorate::archive {
 
-// When an object was last purged from the repository or from its origin, in seconds since 1970; 0: never.
+// Returns when an object was last purged from the repository or its origin, in seconds since 1970,
+// or 0 if none was.
 Result<std::int64_t> FindLastPurgeAround(const cluster::Metadata& metadata,
                                          const cluster::StoredRepository& stored,
                                          const std::vector<SharedPack>& needs);
 
-// Whether a purge has made a base of the fork's origin due. The fork can share more once that is written.
+// Returns whether a purge has made a base of the fork's origin due. The fork can share more once
+// that base is written.
 Result<bool> IsBaseOfOriginDue(const ArchiveFiles& files, const cluster::Metadata& metadata,
                                const cluster::RepositoryManager& repositories,
                                const cluster::StoredRepository& fork, std::chrono::seconds keep);
 
 class ForkSharing {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   struct Deps {
     const ArchiveFiles& files;
     const cluster::Metadata& metadata;
     cluster::RepositoryManager& repositories;
     cluster::Repository& repository;
-    const cluster::StoredRepository& stored;  // Of `repository`.
+    // The stored state of `repository`.
+    const cluster::StoredRepository& stored;
     std::int64_t now_unix_micros;
     std::stop_token cancelled;
   };
   explicit ForkSharing(Deps deps) : deps_(std::move(deps)) {}
 
-  // As in Segment. Both are empty for a repository that is no fork. The fork may lack some of `shared`.
+  // The values for the members of Segment with the same names. Both are empty for a repository that
+  // is not a fork. The fork may lack some objects of `shared`.
   struct Shares {
     std::vector<SharedPack> needs{};
     std::vector<git::ObjectId> shared{};
@@ -60,7 +64,8 @@ class ForkSharing {
 
  private:
   using Ids = std::vector<git::ObjectId>;
-  using Purges = std::map<git::ObjectId, std::int64_t>;  // With seconds since 1970.
+  // Maps each purged object to the time of its purge, in seconds since 1970.
+  using Purges = std::map<git::ObjectId, std::int64_t>;
 
   Result<Shares> FindInOrigin();
   Result<Ids> FindCommon(const Ids& tips);

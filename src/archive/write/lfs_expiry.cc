@@ -23,7 +23,7 @@ namespace {
 constexpr std::chrono::seconds kDeletesFor = std::chrono::days(1);
 constexpr std::chrono::seconds kMarkStays = std::chrono::days(7);
 
-// Those of all repositories, with the packs and claims.
+// Visits the names of the segments, packs and claims of all repositories.
 Status ForEachSegmentName(const ArchiveFiles& files,
                           const std::function<Status(PartitionId, const SegmentName&)>& visit) {
   for (const PartitionId partition : QUORATE_TRY(ListPartitions(files))) {

@@ -18,15 +18,17 @@ namespace quorate::archive {
 
 class LfsExpiry {
  public:
-  // `expiring` has the paths of the segments and claims that go in the same run.
-  // kCorruption: neither a claim nor its segment can be read, so any copy may be needed.
+  // `expiring` has the paths of the segments and claims that the same run deletes. Fails with
+  // kCorruption if neither a claim nor its segment can be read, because any copy may then be
+  // needed.
   static Result<LfsExpiry> Plan(const ArchiveFiles& files, const std::set<std::string>& expiring);
 
   bool empty() const { return unneeded_.empty(); }
-  // Paths and sizes.
+  // Returns the paths and sizes of the unneeded copies.
   std::vector<ListedFile> unneeded() const;
 
-  // Spares the copies that a writer has claimed since Plan(). REQUIRES: the expiring files are deleted.
+  // Deletes the unneeded copies, except those that a writer has claimed since Plan(). REQUIRES: the
+  // expiring files are deleted.
   Status Run(ArchiveFiles& files, const std::function<std::int64_t()>& running_seconds,
              const std::function<void(const ListedFile&)>& on_deleted);
 
@@ -36,10 +38,14 @@ class LfsExpiry {
                       bool trusts_segments);
   Status SpareNamed(const ArchiveFiles& files, const std::set<std::string>& expiring);
 
-  std::multimap<std::string, LfsCopy> unneeded_;  // By their stem.
-  std::set<std::string> spared_;                  // Stems.
+  // The candidates for deletion, by stem.
+  std::multimap<std::string, LfsCopy> unneeded_;
+  // The stems of the files that are needed.
+  std::set<std::string> spared_;
   std::set<std::string> claims_read_;
-  std::map<std::string, Error> damaged_claims_;  // By their path, until a segment stands in.
+  // The errors of damaged claims by path. An entry goes once the claim's segment has been read
+  // instead.
+  std::map<std::string, Error> damaged_claims_;
 };
 
 }  // namespace quorate::archive

@@ -78,7 +78,8 @@ Result<bool> LfsWriter::HasUsable(const std::vector<LfsCopy>& copies,
   return false;
 }
 
-// False: the repository no longer has the file. A purge does not wait, so that can happen at any step.
+// Returns false if the repository no longer has the file. A purge does not wait, so that can happen
+// at any step.
 Result<bool> LfsWriter::Store(const Sha256Digest& id, const LfsCopy& copy) const {
   if (!QUORATE_TRY(IsRecorded(id))) {
     return false;

@@ -21,17 +21,19 @@ namespace quorate::archive {
 
 class LfsWriter {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   struct Deps {
     ArchiveFiles& files;
     cluster::Repository& repository;
     std::stop_token cancelled;
-    bool hashes_copies = false;  // Otherwise a copy that exists counts as intact.
+    // If false, an existing copy counts as intact without being read.
+    bool hashes_copies = false;
   };
   explicit LfsWriter(Deps deps) : deps_(std::move(deps)) {}
 
-  // Writes the claim under `claim_name`, and the files. Records in `segment` the claim, and the files that were removed
-  // before they were archived. kCorruption: the repository has a file of which no replica has the bytes.
+  // Writes the claim under `claim_name`, and then the files. Records in `segment` the claim and the
+  // files that were removed before they were archived. Fails with kCorruption if the repository has
+  // a file whose bytes no replica has.
   Status Write(Segment& segment, const SegmentName& claim_name) const;
 
  private:

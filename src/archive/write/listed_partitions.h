@@ -17,7 +17,8 @@ class ListedPartitions {
  public:
   // Reads the files that are new since the last call. One thread at a time. Blocks, and fails like ArchiveFiles.
   Status Update(const ArchiveFiles& files, std::int64_t now_unix_micros);
-  // Any thread. The repository may have been deleted since.
+  // Returns whether a manifest has listed the repository, which may have been deleted since. Safe
+  // from any thread.
   bool Contains(PartitionId partition) const;
 
  private:

@@ -22,7 +22,8 @@ Result<std::optional<ClusterProgress>> ReadProgress(const ArchiveFiles& files,
                                                     const ManifestFileName& name);
 
 struct AgedManifest {
-  std::size_t index = 0;  // Among the names.
+  // The index of the manifest among the names.
+  std::size_t index = 0;
   std::chrono::microseconds age{};
 };
 // The newest file that is at least `age` old, if there is one. It bisects each timeline, so it reads few files.

@@ -28,22 +28,23 @@ namespace quorate::archive {
 
 class ManifestKeys {
  public:
-  // Both outlive it.
+  // All references must outlive this object.
   ManifestKeys(const cluster::Metadata& metadata, cluster::RepositoryManager& repositories,
                const env::Clock& clock);
 
   // `archive` is the id of the archive, or empty while that is unknown.
   Status AdvanceTo(const txn::Snapshot& meta, const std::string& archive);
 
-  // The following refer to the snapshot of the last AdvanceTo().
+  // The following methods refer to the snapshot of the last AdvanceTo().
 
-  // Otherwise differences() is incomplete, and the next manifest needs TakeAll().
+  // If this returns false, differences() is incomplete, and the next manifest needs TakeAll().
   bool knows_differences() const { return knows_differences_; }
-  // Since the last TakeChanges() or TakeAll().
+  // Returns the differences since the last TakeChanges() or TakeAll().
   const cluster::KeyDifferences& differences() const { return differences_; }
   RecordChanges TakeChanges();
   Result<PackedRecords> TakeAll(const txn::Snapshot& meta);
-  // Removals of old clock faults, and of some positions whose repositories no longer exist.
+  // Returns removals for old clock faults, and for some positions whose repositories no longer
+  // exist.
   Result<KeyValues> FindObsolete(const txn::Snapshot& meta) const;
 
  private:
@@ -61,12 +62,16 @@ class ManifestKeys {
   bool knows_differences_ = false;
 
   std::string archive_;
-  std::optional<std::chrono::nanoseconds> surveyed_at_;  // Nothing: a survey is due.
+  // The time of the last survey of all replicas, or nullopt if one is due.
+  std::optional<std::chrono::nanoseconds> surveyed_at_;
   std::map<PartitionId, Lsn> open_;
   std::uint64_t closed_cursor_ = 0;
-  ServerRecords awaited_;          // Committed or not.
-  std::set<PartitionId> young_;    // Their first changes are not overdue yet.
-  std::set<PartitionId> orphans_;  // They have only a position.
+  // The awaited/ keys for the manifest, whether they are committed or not.
+  ServerRecords awaited_;
+  // Repositories whose first changes are not overdue yet.
+  std::set<PartitionId> young_;
+  // Partitions that have a position but no repository.
+  std::set<PartitionId> orphans_;
 };
 
 }  // namespace quorate::archive

@@ -15,10 +15,10 @@
 
 namespace quorate::archive {
 
-// Writes a base that needs no other segment or pack, and the LFS files without an intact copy. Returns the entry of the
-// base; 0: the repository has no changes, here or in the archive.
-// Works beside the archiver, which then continues from the base.
-// REQUIRES: `files` is the cluster's archive. Blocks.
+// Writes a base that needs no other segment or pack, and the LFS files without an intact copy.
+// Returns the entry of the base, or 0 if the repository has no changes here or in the archive. The
+// archiver may run meanwhile, and then continues from the base. Blocks.
+// REQUIRES: `files` is the cluster's archive.
 Result<Lsn> Renew(ArchiveFiles& files, const cluster::Metadata& metadata,
                   cluster::RepositoryManager& repositories, cluster::Repository& repository,
                   std::chrono::microseconds now, const std::stop_token& cancelled);
@@ -26,7 +26,8 @@ Result<Lsn> Renew(ArchiveFiles& files, const cluster::Metadata& metadata,
 // A timeline begins with a change. For a repository that has none, this adds a setting and removes it again. Blocks.
 Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_token& cancelled);
 
-// By partition, a text that changes with each Renew(). The meta partition has it as archive/renewed/PARTITION.
+// Maps a partition to a text that changes with each Renew(). The meta partition stores it as
+// archive/renewed/PARTITION.
 using Renewals = std::map<PartitionId, std::string>;
 bool IsRenewalKey(std::string_view key);
 Result<Renewals> ReadRenewals(const txn::Snapshot& meta);

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::size_t kJointChangesMax = 100'000;
 
-// Whether a reference ends with a value whose objects are gone.
+// Returns whether a reference ends with a value whose objects are gone.
 bool EndsLacking(const Segment& segment) {
   std::map<std::string_view, bool> has;
   for (const txn::CommittedChange& change : segment.changes) {

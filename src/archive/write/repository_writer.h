@@ -23,37 +23,45 @@ namespace quorate::archive {
 
 class RepositoryWriter {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   struct Deps {
     ArchiveFiles& files;
     const cluster::Metadata& metadata;
     cluster::RepositoryManager& repositories;
     cluster::Repository& repository;
-    const cluster::StoredRepository& stored;  // Of `repository`.
-    std::int64_t now_unix_micros;             // Not later than the snapshot.
+    // The stored state of `repository`.
+    const cluster::StoredRepository& stored;
+    // The current time. It must not be later than the snapshot.
+    std::int64_t now_unix_micros;
     std::stop_token cancelled;
-    bool shares = true;              // Otherwise the base of a fork needs no file of its origin.
-    bool hashes_lfs_copies = false;  // And writes the damaged ones again.
+    // If false, the base of a fork needs no file of its origin.
+    bool shares = true;
+    // If true, existing LFS copies are hashed, and damaged ones are written again.
+    bool hashes_lfs_copies = false;
     std::size_t segment_changes_max = 10'000;
   };
   explicit RepositoryWriter(Deps deps);
 
-  // Whether this is a fork whose first segment would be small if its origin were archived first.
+  // Returns whether this is a fork whose first segment would be small if its origin were archived
+  // first.
   Result<bool> WaitsForOrigin(const ArchivedState& archived_state) const;
-  // Writes the next changes. Returns whether the snapshot has no later ones. REQUIRES: `archived_state` fits, and it has some.
+  // Writes the next changes. Returns whether the snapshot has no later ones. REQUIRES:
+  // `archived_state` fits the snapshot, and the snapshot has unarchived changes.
   Result<bool> Append(ArchivedState& archived_state) const;
 
-  // REQUIRES for both: `tip` ends with the last change of the snapshot.
+  // REQUIRES for the next two methods: `tip` ends with the last change of the snapshot.
 
-  // Writes the last segments once more as one, if there are many.
+  // Merges the last segments into a new one, if the chain is long.
   Status Join(const Tip& tip) const;
   // Writes the present state, which needs no earlier file of this repository.
   Status WriteBase(const Tip& tip) const;
 
  private:
   struct Draft {
-    Segment segment{};  // Without its pack.
-    bool all = false;   // The snapshot has no later change.
+    // The segment, still without its pack.
+    Segment segment{};
+    // True if the snapshot has no later change.
+    bool all = false;
   };
 
   Segment NewSegment(std::uint32_t timeline, const Tip* before) const;

@@ -35,7 +35,7 @@ namespace quorate::archive {
 
 class ServerWriter {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   struct Deps {
     WriterEpoch& writer_epoch;
     const cluster::Metadata& metadata;
@@ -45,27 +45,32 @@ class ServerWriter {
   };
   explicit ServerWriter(const Deps& deps) : deps_(deps) {}
 
-  // Each of the two is for one thread at a time, and blocks. New positions alone wait for a minute, unless it is the `last` time.
-  // `archive` is the id of the archive, or empty while that is unknown.
+  // Observe() and Flush() block, and each allows one thread at a time. If only positions have
+  // changed, Observe() defers them for a minute, unless `last` announces a planned stop. `archive`
+  // is the id of the archive, or empty while that is unknown.
   Status Observe(bool last, const std::string& archive);
   Status Flush();
 
-  // Any thread.
+  // The following methods are safe from any thread.
 
-  // The age of the oldest change that the archive lacks, counted from its commit or up to one Observe() earlier. A change that
-  // Observe() has not read counts, too. Nothing: this node knows of no such change.
+  // Returns the age of the oldest change that the archive lacks, counted from its commit or up to
+  // one Observe() earlier. A change that Observe() has not read counts too. Returns nullopt if this
+  // node knows of no such change.
   std::optional<std::chrono::nanoseconds> FindLag() const;
-  // Whether this node leads, and has written no file in its term. It then cannot know what the former leader has left out.
+  // Returns whether this node leads but has written no file in its term. It then cannot know what
+  // the former leader has left out.
   bool AwaitsFirstFile() const;
-  // Whether Observe() has seen all that is applied, and Flush() has written it.
+  // Returns whether Observe() has seen all applied entries, and Flush() has written them.
   bool HasWrittenAll() const;
   bool has_deferred() const {
     return (deferred_ || stepped_) && deps_.metadata.meta.status().leading;
   }
-  // Keys that the caller should commit: the positions of repositories that no longer exist, as removals, and after a step of
-  // the clock kRewriteManifestKey and the record of its fault.
+  // Returns the keys that the caller should commit. They remove the positions of repositories that
+  // no longer exist. After a step of the clock, they include kRewriteManifestKey and the record of
+  // the fault.
   KeyValues TakeKeys();
-  // Their commit has failed. Keeps those that Observe() would not find again.
+  // Takes back the keys from TakeKeys() after their commit has failed. It keeps those that
+  // Observe() would not find again.
   void ReturnKeys(KeyValues keys);
 
  private:
@@ -74,7 +79,8 @@ class ServerWriter {
     ManifestFile file;
     Term term;
     bool begins_term = false;
-    std::chrono::nanoseconds since{0};  // None of its changes is older.
+    // No change in the file is older than this time.
+    std::chrono::nanoseconds since{0};
   };
   // All that was committed before `time` lies at or below `lsn`.
   struct Mark {
@@ -95,15 +101,18 @@ class ServerWriter {
 
   const Deps deps_;
 
-  // Of Observe().
+  // Observe() owns the following members.
   std::unique_ptr<ManifestKeys> keys_;  // Null while another node leads.
   Term noted_term_;
   Lsn noted_lsn_;
   std::int64_t noted_unix_micros_ = 0;
-  bool noted_last_ = false;  // A planned stop has its file.
+  // True once the file for a planned stop has been noted.
+  bool noted_last_ = false;
   ClockSteps steps_;
-  bool leads_ = false;  // At the last reading of the clock, with a file of its own term.
-  std::atomic<bool> stepped_{false};          // No file has been noted since the clock was set.
+  // True if this node led at the last reading of the clock, and had noted a file in its term.
+  bool leads_ = false;
+  // True if no file has been noted since the clock was set.
+  std::atomic<bool> stepped_{false};
   std::optional<std::string> noted_rewrite_;  // The value of kRewriteManifestKey.
   std::optional<ClusterProgress> noted_progress_;
   std::atomic<bool> deferred_{false};
@@ -119,7 +128,8 @@ class ServerWriter {
   Position seen_ QUORATE_GUARDED_BY(mutex_);
   // Observe() has seen all that was committed before this time.
   std::chrono::nanoseconds seen_until_ QUORATE_GUARDED_BY(mutex_){0};
-  Mark awaited_ QUORATE_GUARDED_BY(mutex_);  // It advances `seen_until_` while commits never pause.
+  // This mark advances `seen_until_` even if commits never pause.
+  Mark awaited_ QUORATE_GUARDED_BY(mutex_);
   Term written_term_ QUORATE_GUARDED_BY(mutex_);
   KeyValues to_commit_ QUORATE_GUARDED_BY(mutex_);
 };

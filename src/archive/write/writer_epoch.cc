@@ -45,7 +45,7 @@ ManifestFile WithRecords(ManifestFile file, const ServerRecords& records) {
 
 }  // namespace
 
-// Also if the clock was set back.
+// The absolute difference also covers a clock that was set back.
 bool WriterEpoch::HasPassed(std::chrono::seconds span, std::int64_t since) const {
   return std::abs(Now() - since) >= MicrosOf(span);
 }
@@ -67,7 +67,8 @@ Result<bool> WriterEpoch::IsCurrent(Term term) const {
          term;
 }
 
-// Or else of a later leader. `name` and `file` are those of a term's first file.
+// Returns whether `newest` belongs to another history or to a later leader. `name` and `file`
+// describe the first file of a term.
 Result<bool> WriterEpoch::IsOfAnotherHistory(const ManifestFileName& newest,
                                              const ManifestFileName& name, const ManifestFile& file,
                                              const Writers& recorded) const {

@@ -4,7 +4,7 @@
 // server that still runs can tell the two apart. It takes the archive back in a new timeline, and the copy then yields
 // (docs/decisions/0037-the-running-server-keeps-its-archive.md).
 //
-// Each decision is committed to the meta partition (contest.h) before its files are written, so the next leader knows it
+// Each decision is committed to the meta partition (contents/writer_conflict.h) before its files are written, so the next leader knows it
 // after a crash. A call that fails may be repeated. Safe from any thread; calls block.
 #pragma once
 
@@ -33,7 +33,7 @@ namespace quorate::archive {
 
 class WriterEpoch {
  public:
-  // All references outlive it.
+  // All references must outlive this object.
   struct Deps {
     ArchiveFiles& files;
     const ArchiveIdentity& identity;
@@ -49,37 +49,42 @@ class WriterEpoch {
   // Writes the next file, unless the first one was left out or this cluster has yielded.
   Status Continue(const ManifestFileName& name, const ManifestFile& file);
   // Looks for another server's manifests every few seconds, or `at_once`, and reacts to them.
-  // Requests a file with all keys if one of this server is missing.
+  // Requests a file with all keys if a manifest of this server is missing.
   Status Watch(bool at_once);
 
-  // Whether this node leads, no contest is known, and a server that was there before has had the time to answer.
+  // Returns whether this node leads, no writer conflict is known, and an earlier server has had the
+  // time to react.
   bool SeemsAlone();
-  // Before files are deleted: the same after a listing of the manifests of the last day. Otherwise kUnavailable.
+  // Checks the conditions of SeemsAlone() after listing the manifests of the last day, and fails
+  // with kUnavailable if they do not hold. Call it before deleting files.
   Status ConfirmAlone();
 
-  // Whether a server that was there before can see a manifest of this process. Does not block.
+  // Returns whether an earlier server can see a manifest of this process. Does not block.
   bool is_announced() const { return announced_; }
 
  private:
   using Manifests = std::vector<ManifestFileName>;
 
-  // Times are in microseconds since 1970.
+  // The state of the current writer epoch. Times are in microseconds since 1970.
   struct Held {
-    Term term{};  // 0: this node writes no manifests.
+    // The term is 0 while this node writes no manifests.
+    Term term{};
     std::int64_t begun_at = 0;
     std::chrono::seconds awaits_answer{0};
-    bool displaced = false;  // It began a timeline after files of another history.
+    // True if this writer began a timeline after files of another history.
+    bool displaced = false;
     bool reclaimed = false;
 
     ManifestFileName written{};
     ManifestFile state{};  // The last file with all keys, and the changes up to `written`.
     Manifests
         chain{};  // The files that a reader needs for `state`, unless one is known to be lost.
-    // Each file that is ordered after `floor` is of this term if `own` has its time, and else of another writer.
+    // A file that is ordered after `floor` belongs to this term if `own` has its time, and
+    // otherwise to another writer.
     ManifestFileName floor{};
     std::set<std::int64_t> own{};
-    std::int64_t attempted =
-        kLatest;  // Of the last write. After a step back it precedes `written`.
+    // The time of the last attempted write. After the clock was set back, it precedes `written`.
+    std::int64_t attempted = kLatest;
     // A later file in a former timeline shows that its writer still runs, unless a wrong clock dated it before.
     std::int64_t former_until = 0;
     std::set<std::int64_t> dated_ahead{};

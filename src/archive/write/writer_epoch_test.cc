@@ -114,7 +114,7 @@ TEST_F(SecondWriterTest, ACopyThatRunsOnYieldsAndDeletesNothing) {
       ::testing::Pair(::testing::_, ::testing::HasSubstr("was there first")));
   EXPECT_TRUE(
       Eventually([&] { return ::testing::Value(second_->Describe().failing, has_yielded); }));
-  // The contest lasts longer if the server has yet to find the last manifest of the copy.
+  // The writer conflict lasts longer if the server has yet to find the last manifest of the copy.
   EXPECT_TRUE(Eventually([&] {
     const int sightings = world_.logger.Count("second writer in the archive");
     copy_.clock.ahead = world_.clock.ahead = sightings * 2 * WriterConflict::kSettlesIn;

@@ -184,7 +184,8 @@ class ArchiveFixture : public ::testing::Test {
     return Restoration().Find(name).value()->objects().Contains(id).value();
   }
 
-  // In this process. Opening a node takes longer than a trial, so the calls of one share it.
+  // Runs restore tests in this process. Opening a node takes longer than a test, so the calls of
+  // one runner share it.
   RestoreTestRunner NewRestoreTestRunner() {
     const std::string data = folder_.path() + "/scratch-" + std::to_string(++restores_);
     return [this, data, scratch = std::shared_ptr<cluster::World>()](
@@ -212,7 +213,7 @@ class ArchiveFixture : public ::testing::Test {
     ASSERT_TRUE(files_.Write(FolderOf(partition) + name.ToString(), segment.Encode()));
   }
 
-  // What CheckFiles() finds: "needed: ..." or "spare: ...".
+  // Returns the findings of CheckFiles(), as "needed: ..." or "spare: ...".
   std::vector<std::string> FindDamage() const {
     std::vector<std::string> found;
     EXPECT_TRUE(CheckFiles(

@@ -1,13 +1,16 @@
-// What a node does by itself when the log of its store is damaged.
+// Handles a damaged write-ahead log of a node's store without an operator, where that is safe.
 //
-// It may have lost entries that it acknowledged, and votes that it gave. If every group in which it votes has two other voters
-// or more, a majority knows each acknowledged entry without this node. So it opens its store up to the damage, and joins its
-// cluster again, as with an old copy of its disk (RollbackDetector). Otherwise it may have the only copy, and a person decides.
+// The node may have lost entries that it acknowledged, and votes that it gave. If every group in
+// which it votes has at least two other voters, a majority knows each acknowledged entry without
+// this node. The node then opens its store up to the damage, and rejoins its cluster as it would
+// with an old copy of its disk (RollbackDetector). Otherwise it may have the only copy, and an
+// operator must decide.
 //
-//   DATA/damaged-store/   the store before that opening, until the node has joined
-//   DATA/lost-writes      made before the opening, and removed when the node knows that it joins again
+// - DATA/damaged-store/ keeps the store as it was before that opening, until the node has joined.
+// - DATA/lost-writes is created before the opening, and removed when the node knows that it
+//   rejoins.
 //
-// All of it blocks.
+// All calls block.
 #pragma once
 
 #include <string>
@@ -20,21 +23,24 @@
 
 namespace quorate::cluster {
 
-// Addresses of the other nodes, if they have everything that this one acknowledged; else none.
+// Returns the addresses of the other nodes if they have everything that this node acknowledged, and
+// otherwise an empty list.
 std::vector<std::string> OthersWithEverything(const NodeSummary& summary);
-// The same for a store whose log is damaged, as far as it can be read. Changes nothing.
+// This overload reads a store with a damaged log as far as possible. It changes nothing.
 std::vector<std::string> OthersWithEverything(const DataDirectory& data, const NodeEnv& env);
-// The same for an open store.
+// This overload reads an open store.
 std::vector<std::string> OthersWithEverything(const DataDirectory& data, kv::Store& store,
                                               const log::LogStore& logs, env::FileSystem& files);
 
-// The names of RocksDB's files, without its lock.
+// Returns the names of RocksDB's files, without its lock file.
 Result<std::vector<std::string>> ListStoreFiles(const DataDirectory& data, env::FileSystem& files);
 
-// Keeps the store as it is, durably. Its tables get second names, which costs no space.
+// Saves a durable copy of the store in DATA/damaged-store/. Its tables are hard links, which cost
+// no space.
 Status KeepDamagedStore(const DataDirectory& data, env::FileSystem& files);
 
-// `others`: what OthersWithEverything() returned, or none if a person accepts the loss. Durable.
+// Durably writes DATA/lost-writes. `others` is the result of OthersWithEverything(), or empty if an
+// operator accepts the loss.
 Status MarkLostWrites(const DataDirectory& data, const std::vector<std::string>& others,
                       env::FileSystem& files);
 

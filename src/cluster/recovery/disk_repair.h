@@ -1,10 +1,11 @@
-// `quorate repair`: lets a stopped node start again after a DiskFault.
+// Implements `quorate repair`, which lets a stopped node start again after a DiskFault.
 //
-// A node that has lost data may have acknowledged entries and given votes that it no longer has. So it never continues under
-// its id while the others have a majority: its next start joins the cluster again (damaged_log.h). The repair itself
-// deletes no data, and can be repeated after a crash.
+// A node that has lost data may have acknowledged entries and given votes that it no longer has. So
+// it never continues under its id while the others have a majority: its next start joins the
+// cluster again (damaged_log.h). The repair itself deletes no data, and can be repeated after a
+// crash.
 //
-// All of it blocks.
+// All calls block.
 #pragma once
 
 #include <optional>
@@ -29,8 +30,10 @@ struct DiskRepairEnv {
 
 struct DiskRepairOptions {
   std::string data;
-  std::vector<std::string> join{};  // Other nodes, if the marks name none or the wrong ones.
-  bool accept_loss = false;         // The node continues with what it has, and does not rejoin.
+  // The addresses of other nodes, for the case that the volume marks name none or the wrong ones.
+  std::vector<std::string> join{};
+  // If true, the node continues with the data that it has, and does not rejoin.
+  bool accept_loss = false;
 };
 
 struct DiskRepairReport {
@@ -38,16 +41,18 @@ struct DiskRepairReport {
   bool rejoins = false;
 };
 
-// kCorruption: the fault needs another remedy, which the message names.
+// Fails with kCorruption if the fault needs another remedy, which the message names.
 Result<DiskRepairReport> RepairDisks(const DiskRepairOptions& options, const DiskRepairEnv& env);
 
-// For a store that continues after it has lost writes. It would take the folders that it does not know for leftovers, or give
-// their numbers to new repositories. Returns where they are now, if there were any.
+// Moves aside the replica folders that the store does not know, before a store that has lost writes
+// continues. The node would otherwise take them for leftovers, or give their storage ids to new
+// repositories. Returns their new location, if there were any.
 Result<std::optional<std::string>> MoveUnknownFoldersAside(const DataDirectory& data,
                                                            const log::LogStore& logs,
                                                            env::FileSystem& files);
 
-// VolumeMarks::CheckStoreFiles(), which also tells an older store from that of another node. Changes nothing.
+// Works like VolumeMarks::CheckStoreFiles(), but also distinguishes an older store from the store
+// of another node. Changes nothing.
 std::optional<DiskFault> ExamineStoreFiles(const DataDirectory& data, const VolumeMarks& marks,
                                            const DiskRepairEnv& env);
 

@@ -21,18 +21,21 @@
 namespace quorate::cluster {
 
 struct HistoryMark {
-  Lsn lsn{};  // 0: there is no transaction.
+  // An LSN of 0 means that there is no transaction.
+  Lsn lsn{};
   std::uint32_t hash = 0;
 
   friend bool operator==(const HistoryMark&, const HistoryMark&) = default;
 };
 
 struct ReplicaHistory {
-  // Ascending. Every transaction from `complete_from` on has one. Earlier ones get sparser with their age.
+  // The marks in ascending order. Every transaction from `complete_from` on has one. Earlier marks
+  // get sparser with age.
   std::vector<HistoryMark> marks{};
   Lsn complete_from{};
-  Lsn committed{};  // As far as the replica knew.
-  // Of the newest transaction.
+  // The commit position, as far as the replica knew it.
+  Lsn committed{};
+  // The time and the actor of the newest transaction.
   std::int64_t changed_unix_micros = 0;
   std::string changed_by{};
 
@@ -42,16 +45,17 @@ struct ReplicaHistory {
   friend bool operator==(const ReplicaHistory&, const ReplicaHistory&) = default;
 };
 
-// kUnknown: the replicas are too far apart to tell, and no mark contradicts it.
+// kUnknown means that the replicas are too far apart to compare, and that no mark contradicts the
+// containment.
 enum class Containment : std::uint8_t { kYes, kNo, kUnknown };
 
-// Whether `holder` has all transactions that `other` has up to `lsn`.
+// Returns whether `holder` has all transactions that `other` has up to `lsn`.
 Containment Contains(const ReplicaHistory& holder, const ReplicaHistory& other, Lsn lsn);
 
 // Collects the transactions of a replica, in any order.
 class HistoryReader {
  public:
-  // Adds those that `state` remembers. Blocks. kCorruption.
+  // Adds the transactions that `state` remembers. Blocks, and may fail with kCorruption.
   Status AddApplied(const txn::Snapshot& state);
   void Add(std::string_view id, const txn::CommittedTransaction& transaction);
 
@@ -63,12 +67,13 @@ class HistoryReader {
   Lsn newest_{};
 };
 
-// Whether `state` has applied this transaction. Blocks. kCorruption.
+// Returns whether `state` has applied the transaction of `mark`. Blocks, and may fail with
+// kCorruption.
 Result<Containment> HasApplied(const txn::Snapshot& state, HistoryMark mark);
 
-// "LSN:HASH" for each mark, in hexadecimal, with spaces between them.
+// Encodes each mark as "LSN:HASH" in hexadecimal, with spaces between the marks.
 std::string EncodeMarks(const std::vector<HistoryMark>& marks);
-// kInvalidArgument.
+// Fails with kInvalidArgument if the text is malformed.
 Result<std::vector<HistoryMark>> DecodeMarks(std::string_view text);
 
 }  // namespace quorate::cluster

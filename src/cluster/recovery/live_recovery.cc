@@ -312,7 +312,7 @@ Status LiveRecovery::Drop(NodeId coordinator, const std::string& cluster) {
               : held_by_ != coordinator) {
     return Ok();
   }
-  // Also a file that could not be synced.
+  // This also removes a file that could not be synced.
   QUORATE_TRY(RemoveRecovery(deps_.data, deps_.env.files));
   stored_.reset();
   held_ = false;

@@ -1,7 +1,7 @@
 // LiveRecovery lets the survivors of a cluster that lost its majority recover while they run. It needs no
 // leader. cluster/recovery/recovery.h plans and carries out the recovery.
 //
-// The node that a person asks is the coordinator:
+// The node that the operator asks is the coordinator:
 //
 //   1. hold     no survivor takes messages of groups any more, so nothing is committed between them
 //   2. ask      each survivor returns a summary of its data, as it then stays
@@ -40,37 +40,38 @@ namespace quorate::cluster {
 
 class LiveRecovery {
  public:
-  // All outlive it.
+  // All references must outlive this object.
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
     std::string data;  // The data directory.
     const LocalRecords& records;
-    std::function<peer::Links*()> links;  // Null: there are no other nodes.
-    // The groups that have a majority now.
+    // Returns null if there are no other nodes.
+    std::function<peer::Links*()> links;
+    // Returns the groups that have a majority now.
     std::function<Result<std::set<PartitionId>>()> available;
-    // The decision is stored: NodeOptions::on_recovery.
+    // Runs once the decision is stored (NodeOptions::on_recovery).
     std::function<void()> proceed;
   };
   explicit LiveRecovery(Deps deps) : deps_(std::move(deps)) {}
 
-  // Reads what an earlier process stored. The first call.
+  // Reads the recovery that an earlier process stored. It must be the first call.
   Status Load();
 
-  // The summaries of all nodes that can be reached, this one among them.
-  //   kConflict      every group has a majority and one history, so there is nothing to recover
-  //   kUnavailable   a node does not take part; the message names it
+  // Returns the summaries of all reachable nodes, including this one.
+  // - kConflict: every group has a majority and one history, so there is nothing to recover.
+  // - kUnavailable: a node does not take part. The message names it.
   Result<std::vector<std::string>> Ask();
-  // Makes these nodes a cluster of their own. Returns its id. When this returns, all of them will continue
-  // by themselves. Errors as above, and kConflict: other nodes can be reached now. kInvalidArgument: a history
-  // has yet to be chosen.
+  // Makes `survivors` a cluster of their own, and returns its id. After a successful return, all of
+  // them continue by themselves. Fails like Ask(), with kConflict if the set of reachable nodes
+  // differs from `survivors`, and with kInvalidArgument if a history has yet to be chosen.
   Result<std::string> Begin(std::vector<NodeId> survivors,
                             const std::vector<HistoryChoice>& choices = {});
 
-  // Now and then. Finds out what was decided.
+  // Finds out the outcome of a pending recovery. Call it periodically.
   void Poll();
 
-  // Messages of groups are to be dropped, and pushes refused.
+  // Returns whether the node must drop the messages of groups and refuse pushes.
   bool held() const { return held_; }
 
   // Answers the calls of other nodes from now on.
@@ -104,7 +105,8 @@ class LiveRecovery {
   std::atomic<bool> held_{false};
   std::atomic<bool> coordinating_{false};
 
-  Mutex mutex_;  // Guards what follows, and the file.
+  // Guards the members below, and the file DATA/recovery.
+  Mutex mutex_;
   std::optional<StoredRecovery> stored_ QUORATE_GUARDED_BY(mutex_);
   NodeId held_by_ QUORATE_GUARDED_BY(mutex_);
   std::chrono::nanoseconds held_since_ QUORATE_GUARDED_BY(mutex_){0};

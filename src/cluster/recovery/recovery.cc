@@ -25,7 +25,8 @@
 namespace quorate::cluster {
 namespace {
 
-// So many of a replica's newest transactions all have a mark. The repositories share the last number, which bounds a summary.
+// Bounds for the number of a replica's newest transactions that all have a mark. The repositories
+// share kMarksOfAll, which bounds a summary.
 constexpr std::size_t kMarksMin = 16;
 constexpr std::size_t kMarksMax = 4096;
 constexpr std::size_t kMarksOfAll = 32768;
@@ -55,7 +56,7 @@ Result<CheckedLog> CheckLog(PartitionId partition, StorageId storage_id, const k
     checked.mixed = !trial.Fits(entry);
     if (!checked.mixed && entry.lsn > state.lsn() && entry.type == consensus::EntryType::kNormal &&
         !entry.data.empty()) {
-      // Like the trial, this leaves an entry that cannot be decoded to the start.
+      // Like txn::EntryTrial, this leaves an entry that cannot be decoded to the start.
       if (auto read = txn::ReadLoggedTransaction(entry.lsn, entry.data)) {
         checked.unapplied.push_back(*std::move(read));
       }

@@ -1,4 +1,4 @@
-// Recovery lets the survivors of a cluster continue that has lost most of its nodes for good.
+// Recovery lets the survivors continue after a cluster has lost most of its nodes for good.
 //
 //   1. Summarize()      reads what a stopped survivor has
 //   2. PlanRecovery()   chooses a log for each group, given the summaries of all survivors
@@ -10,7 +10,7 @@
 // and of the catalog, the chosen replica becomes the only member. The rest are copied again after the start.
 //
 // Survivors from snapshots may have two histories of a group (history.h), and two repositories in one partition.
-// Only a person chooses between histories. Data that the chosen replicas lack stays until a person discards it.
+// Only an operator chooses between histories. Data that the chosen replicas lack stays until an operator discards it.
 //
 // All nodes are stopped. Everything here blocks on the disk.
 #pragma once
@@ -35,20 +35,31 @@ namespace quorate::cluster {
 struct ReplicaSummary {
   PartitionId partition;
   ReplicaId replica;
-  Position last;                  // Of its log.
-  std::vector<ReplicaId> voters;  // Of its group; empty while they are being changed.
-  std::string damage;             // Why it cannot be used; empty if it can.
-  // With NodeSummary::detailed:
+  // The end of the replica's log.
+  Position last;
+  // The voters of its group. The list is empty while they are being changed.
+  std::vector<ReplicaId> voters;
+  // The reason why the replica is unusable, or empty if it is usable.
+  std::string damage;
+  // The next three members are valid with NodeSummary::detailed.
   Lsn applied{};
-  bool fenced = false;  // Its log can be read, but it did not serve, or its objects are damaged.
-  // It may lack what it has promised: it is an old copy, or `last` is where its log turns into another history.
+  // True if the log can be read, but the replica did not serve or its objects are damaged.
+  bool fenced = false;
+  // True if the replica may lack entries that it has acknowledged: it is an old copy, or its log
+  // turns into another history after `last`.
   bool set_aside = false;
-  // With NodeSummary::compared:
-  std::uint64_t identity = 0;  // Of its repository, as its node's catalog has it. 0: unknown.
-  ReplicaHistory history{};    // Up to `last`.
-  // With NodeSummary::knows_damage:
-  bool serves_damaged = false;  // Only known damage makes it `fenced`. It serves what it can.
-  bool suspected = false;       // It awaits a check.
+  // The next two members are valid with NodeSummary::compared.
+
+  // The identity of the repository according to the node's catalog, or 0 if it is unknown.
+  std::uint64_t identity = 0;
+  // The history up to `last`.
+  ReplicaHistory history{};
+  // The next two members are valid with NodeSummary::knows_damage.
+
+  // True if the replica is `fenced` only because of known damage. It serves what it can.
+  bool serves_damaged = false;
+  // True if the replica awaits a check.
+  bool suspected = false;
 
   friend bool operator==(const ReplicaSummary&, const ReplicaSummary&) = default;
 };
@@ -57,51 +68,62 @@ struct ReplicaSummary {
 struct ListedNode {
   NodeId node;
   std::uint64_t incarnation = 0;
-  std::string address;  // For other nodes.
+  // The address at which other nodes reach this one.
+  std::string address;
   bool read_replica = false;
 
   friend bool operator==(const ListedNode&, const ListedNode&) = default;
 };
 
-// Tells the repositories apart that have had one partition in different histories. Never 0.
+// Returns a value that distinguishes repositories which have had the same partition in different
+// histories. It is never 0.
 std::uint64_t DigestOfIdentity(const RepositoryIdentity& identity, std::string_view name);
 
 struct ListedRepository {
   PartitionId partition;
   std::string name;
-  std::uint64_t identity = 0;  // With NodeSummary::compared: DigestOfIdentity().
+  // DigestOfIdentity() of the repository. It is valid with NodeSummary::compared.
+  std::uint64_t identity = 0;
 
   friend bool operator==(const ListedRepository&, const ListedRepository&) = default;
 };
 
-// What a survivor has.
+// A summary of one survivor's data.
 struct NodeSummary {
-  std::string cluster;  // 16 bytes.
+  // The cluster id, which has 16 bytes.
+  std::string cluster;
   NodeId node;
   std::uint64_t incarnation = 0;
-  std::vector<ReplicaSummary> replicas;  // In the order of partitions.
-  // Both empty if its copy of the catalog is damaged. Without nodes that were removed.
+  // Sorted by partition.
+  std::vector<ReplicaSummary> replicas;
+  // The nodes and repositories in the survivor's catalog. Both lists are empty if that copy is
+  // damaged. Removed nodes are omitted.
   std::vector<ListedNode> nodes;
   std::vector<ListedRepository> repositories;
   // A summary in the file `recovery` may lack `detailed`, `compared` or `knows_damage`. All survivors must make the same
   // plan, so the planner uses each of them only if all summaries have it.
   bool detailed = false;
-  // The summary has the histories of its replicas, and its `repositories` are those at the end of the log.
+  // True if the summary has the histories of its replicas, and its `repositories` are those at the
+  // end of the log.
   bool compared = false;
-  std::vector<ListedRepository> unfinished{};  // Forks and deletions.
-  PartitionId next_partition{};  // Its catalog has not assigned this id, or later ones.
+  // The unfinished forks and deletions.
+  std::vector<ListedRepository> unfinished{};
+  // The survivor's catalog has assigned neither this id nor later ones.
+  PartitionId next_partition{};
   // If a summary lacks this member, the plan takes all known damage for a fence.
   bool knows_damage = false;
 
   friend bool operator==(const NodeSummary&, const NodeSummary&) = default;
 };
 
-// A person's choice: the history that `node` has continues.
+// An operator's choice that the history on `node` continues.
 struct HistoryChoice {
-  std::string repository{};  // Empty: of the catalog and of all repositories, as far as it has one.
+  // If empty, the choice applies to the catalog and to every repository of which `node` has a
+  // history.
+  std::string repository{};
   NodeId node{};
 
-  // "NODE" or "REPOSITORY=NODE". kInvalidArgument.
+  // Parses "NODE" or "REPOSITORY=NODE". Fails with kInvalidArgument for any other text.
   static Result<HistoryChoice> Parse(std::string_view text);
   std::string ToString() const;
 };
@@ -110,25 +132,31 @@ struct RecoveryPlan {
   struct History {
     std::vector<NodeId> nodes{};
     Position last{};
-    std::int64_t changed_unix_micros = 0;  // Of its newest transaction.
+    // The time and the actor of the history's newest transaction.
+    std::int64_t changed_unix_micros = 0;
     std::string changed_by{};
-    std::vector<std::string> repositories{};  // Of a catalog: those that another history lacks.
+    // For a history of the catalog, this lists the repositories that another history lacks.
+    std::vector<std::string> repositories{};
   };
   struct Group {
     PartitionId partition;
     std::string repository;  // Empty for the catalog, and for an unfinished fork or deletion.
-    NodeId from;             // Its replica is kept; 0: no survivor has one that can be used.
+    // The node whose replica is kept, or 0 if no survivor has a usable one.
+    NodeId from;
     Position last;
-    // A majority of the group has survived, so nothing that was acknowledged is lost.
+    // True if a majority of the group has survived, so that no acknowledged change is lost.
     bool complete = false;
-    // Most of its voters are intact, and one has the chosen log. So the recovery changes nothing of it.
+    // True if most voters are intact and one of them has the chosen log. The recovery then leaves
+    // the group unchanged.
     bool untouched = false;
-    // Most of its voters are not intact, and some replica on a survivor is damaged or fenced.
+    // True if no majority of the voters is intact, and some replica on a survivor is damaged or
+    // fenced.
     bool impaired = false;
-    // What the group must serve afterwards.
+    // The repository and the newest transaction that the group must serve afterwards.
     std::uint64_t identity = 0;
     HistoryMark newest{};
-    // Of a repository: the survivors with a damaged or fenced replica. If there are any, also those with an intact one.
+    // `damaged` lists the survivors with a damaged or fenced replica of a repository. If there are
+    // any, `intact` lists the survivors with an intact one.
     std::vector<NodeId> damaged{};
     std::vector<NodeId> intact{};
     std::optional<History>
@@ -141,43 +169,47 @@ struct RecoveryPlan {
     std::vector<History> histories{};
     std::optional<std::size_t> chosen{};
   };
-  // Replicas with data that the new cluster lacks. They stay until a person discards them.
+  // Replicas with data that the new cluster lacks. They stay until an operator discards them.
   struct SetAside {
     PartitionId partition;
-    std::string repository;  // As these nodes know it; perhaps empty.
+    // The name of the repository as these nodes know it. It may be empty.
+    std::string repository;
     std::vector<NodeId> nodes;
   };
 
-  // The first one without a choice. While there is one, only `forks` and `uncompared` mean anything.
+  // Returns the first fork without a choice, or null. While there is one, only `forks` and
+  // `uncompared` are meaningful.
   const Fork* FindOpenFork() const;
-  // kInvalidArgument: there is such a fork. The message says how to choose.
+  // Fails with kInvalidArgument if a fork has no choice. The message explains how to choose.
   Status CheckDecided() const;
 
   std::vector<ListedNode> survivors;
   std::vector<NodeId> abandoned;
-  std::vector<Group>
-      groups;  // The catalog first, then in the order of names; those without a name last.
-  std::vector<Fork> forks;  // In the same order.
+  // The catalog comes first, then the repositories by name, and then the groups without a name.
+  std::vector<Group> groups;
+  // Sorted like `groups`.
+  std::vector<Fork> forks;
   std::vector<SetAside> set_aside;
   PartitionId next_partition{};  // No survivor has used this id, or later ones.
   // The survivors whose summaries are not `compared`. If there are any, the plan goes by terms and LSNs.
   std::vector<NodeId> uncompared;
 };
 
-// For people. `repository` may be empty.
+// Returns a name of the partition for messages. `repository` may be empty.
 std::string NameOfPartition(PartitionId partition, const std::string& repository);
 
-// kCorruption: not even the node's own records can be read. kInvalidArgument: it never was part of a
-// cluster.
+// Reads the summary of this node. Fails with kCorruption if not even the node's own records can be
+// read, and with kInvalidArgument if the node was never part of a cluster.
 Result<NodeSummary> Summarize(kv::Store& store, const log::LogStore& logs);
 // Marks the replicas as fenced that have lost files or known damage in the data directory `data`, so that a plan prefers
 // others.
 Status NoteDamagedReplicas(kv::Store& store, const log::LogStore& logs, env::FileSystem& files,
                            const std::string& data, NodeSummary& summary);
 
-// The same for the same summaries, in whatever order. kInvalidArgument: they do not fit together, or
-// one is missing without which nothing can be done; the message says what to do.
-// Of several choices that apply to a group, one with its name counts, and otherwise the first.
+// Returns the same plan for the same summaries, in any order. Fails with kInvalidArgument if the
+// summaries do not fit together or an essential one is missing. The message then names the remedy.
+//
+// If several choices apply to a group, one that names the repository wins, and otherwise the first.
 Result<RecoveryPlan> PlanRecovery(const std::vector<NodeSummary>& survivors,
                                   const std::vector<HistoryChoice>& choices = {});
 

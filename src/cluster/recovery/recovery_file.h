@@ -1,9 +1,8 @@
-// The summaries of a recovery as text, and the file in a data directory that has a running node take part
-// in one.
+// Encodes the summaries of a recovery as text, and stores the file by which a running node takes
+// part in a recovery.
 //
-//   DATA/recovery    every survivor stores it before any of them continues (LiveRecovery). Once it is
-//                    decided, the next start carries it out and removes the file.
-//
+// Every survivor stores DATA/recovery before any of them continues (LiveRecovery). Once the
+// recovery is decided, the next start carries it out and removes the file. See
 // docs/formats/data_directory.md.
 #pragma once
 
@@ -20,16 +19,16 @@
 
 namespace quorate::cluster {
 
-// JSON of several lines, without a final line feed.
+// Returns JSON of several lines, without a final line feed.
 std::string EncodeSummary(const NodeSummary& summary);
 
 // The summaries with which a recovery is planned.
 class Survivors {
  public:
-  // `text` is what EncodeSummary() returned. kInvalidArgument: it is something else, or was written by
-  // another release.
+  // Adds a result of EncodeSummary(). Fails with kInvalidArgument if `text` is something else, or
+  // was written by another release.
   Status Add(std::string_view text);
-  // After the last Add(). Replaces earlier choices. Errors as PlanRecovery()'s.
+  // Replaces earlier choices. Call it after the last Add(). Fails like PlanRecovery().
   Status Choose(std::vector<HistoryChoice> choices);
   Result<RecoveryPlan> Plan() const { return PlanRecovery(nodes_, choices_); }
 
@@ -37,32 +36,35 @@ class Survivors {
   const std::vector<std::string>& texts() const { return texts_; }
   const std::vector<HistoryChoice>& choices() const { return choices_; }
   const NodeSummary* Find(NodeId node) const;
-  // The id of the cluster that they become. It follows from the summaries, in whatever order, and from the chosen
-  // histories. So survivors find the same one only if they make the same plan.
+  // Returns the id of the new cluster. It is derived from the summaries, in any order, and from the
+  // chosen histories. So survivors compute the same id only if they make the same plan.
   std::string cluster() const;
 
  private:
   std::vector<NodeSummary> nodes_;
-  std::vector<std::string> texts_;  // Each on one line.
+  // The summaries, each encoded on one line.
+  std::vector<std::string> texts_;
   std::vector<HistoryChoice> choices_;
-  std::string chosen_;  // Their effect: each fork with its history.
+  // The effect of the choices: each fork with its chosen history.
+  std::string chosen_;
 };
 
-// HistoryChoice::Parse() of each.
+// Applies HistoryChoice::Parse() to each text.
 Result<std::vector<HistoryChoice>> ParseChoices(const std::vector<std::string>& texts);
 
 struct StoredRecovery {
-  NodeId coordinator;    // The node that decides.
-  bool decided = false;  // Every survivor has stored it, so nothing can prevent it any more.
+  NodeId coordinator;  // The node that decides.
+  // True once every survivor has stored the recovery. Nothing can prevent it from then on.
+  bool decided = false;
   Survivors survivors{};
 };
 
 std::string EncodeRecovery(const StoredRecovery& recovery);
-// kInvalidArgument.
+// Fails with kInvalidArgument if the text is damaged or was written by another release.
 Result<StoredRecovery> DecodeRecovery(std::string_view text);
 
-// Each blocks. `data` is the data directory. A change is durable when the function returns; after a crash
-// the file is the old or the new one.
+// The next three functions block. `data` is the data directory. A change is durable when the
+// function returns, and after a crash the file is either the old or the new one.
 Result<std::optional<StoredRecovery>> LoadRecovery(const std::string& data, env::FileSystem& files);
 Status SaveRecovery(const StoredRecovery& recovery, const std::string& data,
                     env::FileSystem& files);

@@ -107,7 +107,7 @@ bool MustSetAside(const Candidate& other, const Candidate& chosen) {
          (has == Containment::kUnknown && !is_compared_later);
 }
 
-// Whether `holder` may continue in place of `other` without a choice. A leader of a later term may have dropped entries that were not
+// Returns whether `holder` may continue in place of `other` without a choice. A leader of a later term may have dropped entries that were not
 // committed. Any other entry that `holder` lacks may have been acknowledged.
 bool Covers(const Candidate& holder, const Candidate& other) {
   const Containment has =
@@ -170,7 +170,7 @@ Candidates SelectVoters(const Candidates& usable, const std::vector<ReplicaId>& 
   });
 }
 
-// Whether damaged replicas that serve should count like intact ones. Without an intact replica, each may have what the
+// Returns whether damaged replicas that serve should count like intact ones. Without an intact replica, each may have what the
 // others lack. And in a group that keeps its majority, an intact voter catches up and replaces them without any loss.
 bool KeepsDamagedReplicas(const Candidates& usable) {
   if (std::ranges::none_of(usable, &Candidate::is_intact)) {
@@ -257,7 +257,7 @@ std::optional<std::size_t> FindChosen(const RecoveryPlan::Fork& fork,
 
 class RecoveryPlanner {
  public:
-  // `survivors` are in the order of nodes. Both outlive it.
+  // `survivors` are in the order of nodes. Both arguments must outlive this object.
   RecoveryPlanner(const std::vector<NodeSummary>& survivors,
                   const std::vector<HistoryChoice>& choices)
       : choices_(choices),
@@ -334,7 +334,7 @@ class RecoveryPlanner {
     return replicas;
   }
 
-  // Whether its partition holds another repository than the chosen catalog has there.
+  // Returns whether its partition holds another repository than the chosen catalog has there.
   bool IsForeign(const Candidate& one, const ListedRepository& repository) const {
     if (!compared_ || repository.partition == kMetaPartition) {
       return false;
@@ -426,7 +426,7 @@ class RecoveryPlanner {
     group.newest = history.NewestUpTo(group.untouched ? history.committed : group.last.lsn);
   }
 
-  // Whether the group has a majority that will continue with the chosen log.
+  // Determines whether the group has a majority that will continue with the chosen log.
   void Judge(const Candidate& chosen, const Candidates& usable, bool damaged, bool may_lack_changes,
              RecoveryPlan::Group& group) {
     const Candidate& longest = FindLongest(usable);

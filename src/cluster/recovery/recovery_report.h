@@ -1,4 +1,5 @@
-// What a node has set aside, and whether it serves what its last recovery has promised. Plain values.
+// A RecoveryReport lists the data that a node has set aside, and shows whether the node serves what
+// its last recovery has promised. It holds plain values.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +15,12 @@ struct RecoveryReport {
   // A former replica. Purges do not reach it.
   struct SetAside {
     PartitionId partition;
-    std::string repository;  // As NameOfPartition() has it.
-    std::string path;        // Of its folder. Empty for a catalog, which has none.
-    // A recovery did not choose it, so only a person discards it. Otherwise its group may yet turn out to have everything.
+    // The result of NameOfPartition().
+    std::string repository;
+    // The path of the replica's folder. It is empty for a catalog, which has no folder.
+    std::string path;
+    // True if a recovery did not choose this replica, so that only an operator discards it.
+    // Otherwise its group may yet turn out to have all of its data.
     bool unchosen = false;
   };
   struct Difference {

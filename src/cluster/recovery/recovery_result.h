@@ -1,5 +1,5 @@
-// What follows Recover() on a node that runs again: the last steps of the plan, the comparison of the result with the
-// plan, and the report of both.
+// The steps after Recover() on a node that runs again: it finishes the plan, compares the result
+// with the plan, and reports both.
 #pragma once
 
 #include <string>
@@ -18,20 +18,21 @@
 
 namespace quorate::cluster {
 
-// The first start after a recovery keeps the catalog from assigning an id that any survivor has used, and sets aside all
-// data that no name leads to. After a crash the next start repeats that. Each start moves the folders of what is set aside.
-// Blocks.
+// The first start after a recovery keeps the catalog from assigning an id that any survivor has
+// used, and sets aside all data that no name leads to. After a crash the next start repeats these
+// steps. Each start moves the folders of the replicas that the recovery did not choose. Blocks.
 // REQUIRES: the node serves nothing yet, and has removed no data.
 Status PrepareRecoveredNode(txn::TransactionManager& meta, DataDirectory& data,
                             const log::LogStore& logs, LocalRecords& records);
 
-// Reads each group whose chosen replica was on this node as a client would, and looks for the repository and the newest
-// transaction that the plan has promised. A difference is logged, and reported until a person discards it.
+// RecoveryCheck reads each group whose chosen replica was on this node as a client would, and looks
+// for the repository and the newest transaction that the plan has promised. It logs a difference,
+// and reports it until an operator discards it.
 //
-// For one thread at a time. Poll() blocks on other nodes, for some seconds at most.
+// One thread at a time may use it. Poll() blocks on other nodes, for some seconds at most.
 class RecoveryCheck {
  public:
-  // All outlive it.
+  // All references must outlive this object.
   struct Deps {
     const NodeEnv& env;
     LocalRecords& records;
@@ -45,17 +46,19 @@ class RecoveryCheck {
   Status Poll();
 
  private:
-  // Empty if there is none. An error: it cannot tell now.
+  // Describes the difference, or returns an empty string if there is none. An error means that the
+  // group cannot be checked now.
   Result<std::string> FindDifference(PartitionId partition, const PlannedGroup& planned);
 
   const Deps deps_;
-  PartitionId last_{};  // The next Poll() continues after it.
+  // The next Poll() continues after this partition.
+  PartitionId last_{};
 };
 
-// Neither blocks.
+// Neither of the next two functions blocks.
 RecoveryReport ReportRecovery(const LocalRecords& records, const DataDirectory& data,
                               const Catalog& catalog);
-// Adds the conditions that a recovery has left on `node`.
+// Adds the health conditions that a recovery has left on `node`.
 void CheckRecovery(const RecoveryReport& report, NodeId node, Conditions& conditions);
 
 }  // namespace quorate::cluster

@@ -1,6 +1,6 @@
-// What nodes say to one another: messages of Raft groups, and calls by name.
+// The messages between nodes: the messages of Raft groups, and named calls.
 //
-// A changed struct needs another name of its call (base/fields.h).
+// A call needs a new name when its struct changes (base/fields.h).
 #pragma once
 
 #include <cstdint>
@@ -24,31 +24,36 @@ struct GroupMessage {
   ReplicaId to;
   Lsn truncated;
   bool is_checkpoint = false;
-  Position checkpoint;        // Only with `is_checkpoint`.
-  std::uint64_t durable = 0;  // Only without: RollbackDetector::durable().
+  // This member is sent only with `is_checkpoint`.
+  Position checkpoint;
+  // RollbackDetector::durable() of the sender. It is sent only without `is_checkpoint`.
+  std::uint64_t durable = 0;
   std::string bytes;
 };
 
-// To any node, also one that is starting: where it reaches the others. Answer: Addresses.
+// Asks any node, even one that is starting, for the addresses at which it reaches the others.
+// Answer: Addresses.
 inline constexpr std::string_view kAddresses = "addresses/1";
 using Addresses = std::vector<std::pair<NodeId, std::string>>;
 
-// To a node of which a newcomer knows only the address. Answer: JoinResponse.
+// A joining node sends this to a node of which it knows only the address. Answer: JoinResponse.
 inline constexpr std::string_view kJoin = peer::kJoinMethod;
 struct JoinRequest {
   std::uint64_t incarnation = 0;  // Repeating the call with the same one returns the same node id.
   std::string peer_address;
   std::string http_address;
 };
-// From a read replica, with its NodeOptions::hold.
+// A read replica sends this request, which adds its NodeOptions::hold.
 using ReadReplicaJoinRequest = std::pair<JoinRequest, std::vector<std::string>>;
 struct JoinResponse {
   std::string cluster;
   NodeId node;
-  Addresses addresses;  // Of all nodes.
+  // The addresses of all nodes.
+  Addresses addresses;
 };
 
-// To each other node: what the calling process has written (RollbackDetector, which has the answers).
+// Reports to each other node what the calling process has written. RollbackDetector defines the
+// answers.
 inline constexpr std::string_view kWritten = "written/1";
 struct WrittenRequest {
   std::uint64_t run = 0;
@@ -56,11 +61,12 @@ struct WrittenRequest {
   std::uint64_t synced = 0;
 };
 
-// To a node that has objected to that: the ids of the caller and of the nodes that accept it (RollbackFencing, which has the answers).
+// A node sends this to the author of a rollback report against it. The request has the ids of the
+// caller and of the nodes that accept the caller. RollbackFencing defines the answers.
 inline constexpr std::string_view kFenceLearner = "overrule/1";
 
-// To the node that leads a group: a transaction that was staged elsewhere. Answer: that of
-// txn::TransactionManager::CommitForwarded().
+// Forwards a transaction that was staged elsewhere to the node that leads its group. Answer: the
+// result of txn::TransactionManager::CommitForwarded().
 inline constexpr std::string_view kCommit = "commit/1";
 struct CommitRequest {
   PartitionId partition;
@@ -68,9 +74,11 @@ struct CommitRequest {
   std::string transaction;
 };
 
-// To a member of a group: the caller still receives these LFS files, and the member should copy what is there. The answer means nothing.
+// Asks a member of a group to copy the available part of LFS files that the caller is still
+// receiving. The answer is ignored.
 inline constexpr std::string_view kTakeArrivingLfsFiles = "take-arriving-lfs-files/1";
-// The caller has these LFS files again after their loss. Answered with nothing, once the member has them intact.
+// Tells a member that the caller has these lost LFS files again. The member answers with nothing
+// once it has them intact.
 inline constexpr std::string_view kRepairLfsFiles = "mend-lfs-files/1";
 struct TakePacksRequest {
   PartitionId partition;
@@ -79,37 +87,45 @@ struct TakePacksRequest {
 
 // The calls of LiveRecovery, in their order. A recovery has the id of the cluster to which it leads.
 inline constexpr std::string_view kRecoverHold = "recover-hold/1";
-inline constexpr std::string_view kRecoverSummary =
-    "recover-summary/1";                                                 // Answer: EncodeSummary().
-inline constexpr std::string_view kRecoverStore = "recover-store/1";     // EncodeRecovery()
-inline constexpr std::string_view kRecoverContinue = "recover-go-on/1";  // EncodeRecovery()
-inline constexpr std::string_view kRecoverDrop = "recover-drop/1";  // The id; empty: only hold.
-inline constexpr std::string_view kRecoverOutcome = "recover-outcome/1";  // The id.
-// Afterwards. Answer: RecoveryReport.
+// Answer: EncodeSummary().
+inline constexpr std::string_view kRecoverSummary = "recover-summary/1";
+// The request is the result of EncodeRecovery().
+inline constexpr std::string_view kRecoverStore = "recover-store/1";
+// The request is the result of EncodeRecovery().
+inline constexpr std::string_view kRecoverContinue = "recover-go-on/1";
+// The request is the recovery's id. An empty id only releases the hold.
+inline constexpr std::string_view kRecoverDrop = "recover-drop/1";
+// The request is the recovery's id.
+inline constexpr std::string_view kRecoverOutcome = "recover-outcome/1";
+// Asks a node for the result of its last recovery. Answer: RecoveryReport.
 inline constexpr std::string_view kDescribeRecovery = "describe-recovery/1";
 
-// To the other first members of a fork, and to all nodes after a deletion. Answered with nothing, once the replica exists.
-// Below cluster version 4, a node of 0.4.0 makes this call for every new group.
+// A node sends this to the other first members of a fork, and to all nodes after a deletion.
+// Answered with nothing, once the replica exists. Below cluster version 4, a node of 0.4.0 makes
+// this call for every new group.
 inline constexpr std::string_view kBootstrap = "found/1";
 struct BootstrapRequest {
   std::string repository;
 };
 
-// The state of a partition, for a member that lacks entries of the log.
+// A member that lacks entries of the log asks for the state of the partition.
 inline constexpr std::string_view kOpenCheckpoint = "open-checkpoint/2";
 struct OpenCheckpointRequest {
   PartitionId partition;
-  std::uint64_t ticket = 0;  // Random. The same one keeps the caller's place in the line.
-  // The caller's replica is closed, and lost: the checkpoint has every entry that it can have
-  // acknowledged. Only the leader can say that.
+  // A random number. Repeating it keeps the caller's place in the queue.
+  std::uint64_t ticket = 0;
+  // True if the caller's replica is closed and lost. The checkpoint must then have every entry that
+  // the replica can have acknowledged, which only the leader can guarantee.
   bool complete = false;
 };
 struct CheckpointFile {
-  std::string name;  // Below the directory of the objects.
+  // The path below the directory of the objects.
+  std::string name;
   std::uint64_t size = 0;
 };
 struct OpenCheckpointResponse {
-  // Names it in the calls that follow. 0: others are being served. The caller asks again soon.
+  // Identifies the checkpoint in the following calls. It is 0 while other callers are being served,
+  // and the caller then asks again soon.
   std::uint64_t checkpoint = 0;
   Lsn lsn;
   Term term;
@@ -121,7 +137,8 @@ struct CompareObjectsResponse {
   std::uint64_t objects = 0;
   std::string names;
 };
-// objects::ObjectSource::Pack(). The files are read as those of the checkpoint.
+// Runs objects::ObjectSource::Pack(). The caller reads the resulting files like those of the
+// checkpoint.
 inline constexpr std::string_view kPackObjects = "pack-objects/1";
 struct PackObjectsRequest {
   std::uint64_t checkpoint = 0;
@@ -135,8 +152,8 @@ struct CloseCheckpointRequest {
   std::uint64_t checkpoint = 0;
 };
 
-// To the other members of a group in which the caller has a damaged replica: how are theirs? If the
-// group sleeps, it wakes.
+// A node with a damaged replica asks the other members of the group for the state of theirs. A
+// sleeping group wakes.
 inline constexpr std::string_view kDescribeReplica = "describe-replica/1";
 struct DescribeReplicaRequest {
   PartitionId partition;
@@ -148,19 +165,20 @@ struct DescribeReplicaResponse {
   Lsn applied;
 };
 
-// To a node whose replica is no longer a member of its group, from the leader: it removes its data.
+// The leader tells a node whose replica is no longer a member of the group to remove its data.
 inline constexpr std::string_view kDropReplica = "drop-replica/1";
 struct DropReplicaRequest {
   PartitionId partition;
   ReplicaId replica;
 };
 
-// To a member of a group that nobody uses, from its leader: whether the replica has everything up to
-// `applied`, and no clients. With `close` it is closed. Answered with nothing.
+// The leader of an idle group asks a member whether its replica has everything up to `applied`, and
+// has no clients. With `close`, the member closes the replica. Answered with nothing.
 inline constexpr std::string_view kSleep = "sleep/1";
-// The same when a node has too many open repositories: only the clients of the last moments count.
+// Replaces kSleep when a node has too many open repositories. Only the most recent clients count.
 inline constexpr std::string_view kSleepEarly = "sleep-early/1";
-// To the leader, from such a node: put the group to sleep now. Only `partition` counts.
+// A node with too many open repositories asks the leader to put the group to sleep now. Only
+// `partition` is used.
 inline constexpr std::string_view kAskForSleep = "ask-for-sleep/1";
 struct SleepRequest {
   PartitionId partition;
@@ -168,7 +186,8 @@ struct SleepRequest {
   bool close = false;
 };
 
-// To the members of a fork's group (ObjectTasks). Answered with nothing, once it is done.
+// Asks the members of a fork's group to share the origin's objects (ObjectTasks). Answered with
+// nothing, once that is done.
 inline constexpr std::string_view kShareObjects = "share-objects/1";
 struct ShareObjectsRequest {
   PartitionId origin;
@@ -179,9 +198,11 @@ inline constexpr std::string_view kShareLfsFiles = "share-lfs-files/1";
 struct ShareLfsFilesRequest {
   PartitionId origin;
   PartitionId fork;
-  std::vector<std::string> ids;  // Hexadecimal.
+  // The ids of the LFS files, in hexadecimal.
+  std::vector<std::string> ids;
 };
-// proto::PartitionRequest. Answered with nothing, once the replica has packs of its own.
+// The request is a proto::PartitionRequest. Answered with nothing, once the replica has packs of
+// its own.
 inline constexpr std::string_view kUnshareObjects = "unshare-objects/1";
 inline constexpr std::string_view kEraseObjects = "erase-objects/1";
 struct EraseObjectsRequest {
@@ -189,7 +210,8 @@ struct EraseObjectsRequest {
   Lsn entry;
 };
 
-// To a member of a group: check the objects of your replica. Answer: CheckReplicaResponse. May take hours.
+// Asks a member of a group to check the objects of its replica, which may take hours. Answer:
+// CheckReplicaResponse.
 inline constexpr std::string_view kCheckReplica = "check-replica/1";
 struct CheckReplicaRequest {
   PartitionId partition;
@@ -197,47 +219,56 @@ struct CheckReplicaRequest {
 struct CheckReplicaResponse {
   objects::FsckReport objects;
   Lsn lsn;
-  std::string references;  // A digest of what they are at `lsn`.
+  // A digest of the references at `lsn`.
+  std::string references;
 };
-// The caller of that check has gone. Answered with nothing.
+// Stops a kCheckReplica whose caller has gone. Answered with nothing.
 inline constexpr std::string_view kStopCheck = "stop-check/1";
-// To a member whose check found damage: stop serving the replica, so that it is replaced. Answered with nothing.
+// Tells a member whose check found damage to stop serving the replica, so that it is replaced.
+// Answered with nothing.
 inline constexpr std::string_view kGiveUpReplica = "give-up-replica/1";
 
 struct DescribeRequest {
   std::vector<PartitionId> partitions;
 };
-// To any node: an empty DescribeRequest. Answer: all that the status needs (EncodeWholeReport() in cluster_status.h).
+// Asks any node for all that the status needs. The request is an empty DescribeRequest. Answer:
+// EncodeWholeReport() in cluster_status.h.
 inline constexpr std::string_view kDescribeNode = "describe-node/1";
-// To any node: a DescribeRequest. Answer: a GroupReport for each of these partitions that has a replica there.
+// Asks any node about the partitions in a DescribeRequest. Answer: a GroupReport for each of them
+// that has a replica there.
 inline constexpr std::string_view kDescribeGroups = "describe-groups/1";
-// To any node: a proto::IrregularGroups, and so is the answer.
+// Asks any node for its irregular groups. The request and the answer are each a
+// proto::IrregularGroups.
 inline constexpr std::string_view kListIrregularGroups = "list-irregular-groups/1";
 
-// About a replica that its group may have removed, from its node or from a member that was asked: the leader
-// answers with kDropReplica. A member whose group sleeps wakes it, and the node asks again. The request is a
-// DropReplicaRequest; answered with nothing.
+// Asks whether a group has removed a replica. The caller is the replica's node, or a member that
+// was asked. The leader reacts with kDropReplica. A member whose group sleeps wakes it, and the
+// node asks again. The request is a DropReplicaRequest. Answered with nothing.
 inline constexpr std::string_view kAmIRemoved = "am-i-removed/1";
 
-// To the leader of a group, from a node that was asked for the replica and has deleted it: if the group counts on it
-// still, it gets another one. The request is a DropReplicaRequest; answered with nothing.
+// A node that was asked for a replica which it has deleted tells the leader of the group. If the
+// group still counts on that replica, it gets another one. The request is a DropReplicaRequest.
+// Answered with nothing.
 inline constexpr std::string_view kReplicaIsGone = "replica-is-gone/1";
 
-// To the leader of a group, from a node that has no room for the replica that it should copy. The request is a
-// DropReplicaRequest; answered with nothing.
+// A node tells the leader of a group that it has no space for the replica that it should copy. The
+// request is a DropReplicaRequest. Answered with nothing.
 inline constexpr std::string_view kNoRoomForReplica = "no-room-for-replica/1";
 
-// To any node: a list of partitions. Answer: a SurveyedGroup (group_survey.h) for each one that the node knows.
+// Asks any node about a list of partitions. Answer: a SurveyedGroup (group_survey.h) for each one
+// that the node knows.
 inline constexpr std::string_view kSurveyGroups = "list-groups/2";
 
-// Which groups are open, or have changed since a ChangeCursor. Answer: ChangedGroups (changed_groups.h).
+// Asks a node which groups are open, or have changed since a ChangeCursor. Answer: ChangedGroups
+// (changed_groups.h).
 inline constexpr std::string_view kListChangedGroups = "list-changed-groups/1";
 
-// How much data the node has, and how much more it can take. Answer: a NodeSpace (node_capacity.h).
+// Asks a node how much data it has, and how much more it can take. Answer: a NodeSpace
+// (node_capacity.h).
 inline constexpr std::string_view kFreeSpace = "room/1";
 
-// To all members of a group, for balance: whichever leads moves a replica, if the group is intact. Repeated
-// until it is done. Answered with nothing.
+// The balancer sends this to all members of a group, and repeats it until the move is done. The
+// member that leads moves a replica if the group is intact. Answered with nothing.
 inline constexpr std::string_view kMoveReplica = "move-replica/1";
 struct MoveReplicaRequest {
   PartitionId partition;
@@ -245,8 +276,8 @@ struct MoveReplicaRequest {
   NodeId to;
 };
 
-// To the leader of a group, for balance: another node should lead it. kUnavailable: a large push is
-// arriving here. Answered with nothing.
+// The balancer asks the leader of a group to hand the leadership to another node. The call fails
+// with kUnavailable while the leader is receiving a large push. Answered with nothing.
 inline constexpr std::string_view kMoveLeader = "move-leader/1";
 struct MoveLeaderRequest {
   PartitionId partition;
@@ -259,12 +290,14 @@ inline constexpr std::string_view kVersion = "version/1";
 // Asks a node for the bytes of its replicas that have a quota. Answer: proto::UsageReport.
 inline constexpr std::string_view kReportUsage = "report-usage/1";
 
-// To a node that leaves: of how many groups it is still a member. Answer: a decimal number.
+// Asks a leaving node for the number of groups of which it is still a member. Answer: a decimal
+// number.
 inline constexpr std::string_view kCountReplicas = "count-replicas/1";
-// As its request: the meta partition does not count.
+// With this request, kCountReplicas does not count the meta partition.
 inline constexpr std::string_view kOfRepositories = "repositories";
 
-// To that node, once it has none: it is removed now. It hears nothing of the cluster after that.
+// Tells a leaving node without replicas that it is now removed. It hears nothing from the cluster
+// afterwards.
 inline constexpr std::string_view kRemoved = "removed/1";
 
 // Asks a node to make `replica` the leader of a group that it leads. Answered with nothing.

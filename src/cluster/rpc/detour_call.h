@@ -10,14 +10,16 @@
 
 namespace quorate::cluster::internal {
 
-// The third node passes the request on unchanged. Answer: that of the enclosed call, otherwise nothing.
+// The third node passes the request on unchanged. The answer is that of the enclosed call, or empty
+// if no call is enclosed.
 inline constexpr std::string_view kDetour = "detour/1";
 struct DetourCall {
   NodeId from;
   NodeId to;
   std::uint64_t channel = 0;  // A peer::Channel.
   std::uint64_t timeout_ms = 0;
-  std::string method{};  // Empty: `bytes` are a message. If both are empty, the call is a probe.
+  // If `method` is empty, `bytes` are a message. If both are empty, the call is a probe.
+  std::string method{};
   std::string bytes{};
 };
 

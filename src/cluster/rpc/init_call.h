@@ -9,11 +9,14 @@
 
 namespace quorate::cluster::internal {
 
-// To any node: the number of nodes that must be waiting. Answer: InitResponse.
+// Any node accepts this call. The request is the number of nodes that must be waiting. Answer:
+// InitResponse.
 inline constexpr std::string_view kInit = peer::kInitMethod;
 struct InitResponse {
-  bool founded = false;     // By this call.
-  std::uint64_t nodes = 0;  // The members of the cluster. 0: the node has yet to serve.
+  // True if this call has founded the cluster.
+  bool founded = false;
+  // The number of members of the cluster, or 0 if the node does not serve yet.
+  std::uint64_t nodes = 0;
 };
 
 }  // namespace quorate::cluster::internal

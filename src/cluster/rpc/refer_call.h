@@ -8,19 +8,21 @@
 
 namespace quorate::cluster::internal {
 
-// To a node that may have a replica of a repository, which clients of the calling node want to use. The messages are in
-// proto/refer.proto. The node answers once its replica is open.
+// Asks a node that may have a replica of a repository to serve clients of the calling node. The
+// messages are in proto/refer.proto. The node answers once its replica is open.
 inline constexpr std::string_view kReferCaller = "refer/2";
 
 // A node of 0.4.0 makes this call instead below cluster version 3. It lacks the client's rights.
 inline constexpr std::string_view kRefer = "refer/1";
 struct ReferCall {
   std::string repository;
-  std::string client;  // As the history names it.
+  // The client's name, as the repository's history records it.
+  std::string client;
 };
 struct ReferAnswer {
   std::string http_address;  // HOST:PORT, or HOST:PORT#FINGERPRINT with TLS.
-  std::string ticket;        // cluster/common/tickets.h
+  // See cluster/common/tickets.h.
+  std::string ticket;
 };
 
 }  // namespace quorate::cluster::internal

@@ -28,16 +28,20 @@ struct Call {
 };
 using Respond = Callback<Result<std::string>>;
 
-// Where a handler runs.
+// Selects the threads on which a handler runs.
 enum class Pool : std::uint8_t {
-  kNone,     // On the thread of the connection. It must not block.
-  kStorage,  // It may wait for the disk, but for no other node: that node may be waiting for this one.
-  kRemote,  // It may wait for other nodes.
-  kWatch,   // It writes nothing and waits for no other node, so it answers while a disk hangs.
+  // The handler runs on the thread of the connection, and must not block.
+  kNone,
+  // The handler may wait for the disk, but not for another node, which may be waiting for this one.
+  kStorage,
+  // The handler may wait for other nodes.
+  kRemote,
+  // The handler writes nothing and waits for no other node, so it answers while a disk hangs.
+  kWatch,
 };
 
 Error MalformedCall(std::string_view method);
-// The response of a call that has none but its success.
+// Returns the response of a call that reports only success or failure.
 Result<std::string> EmptyResponse(const Status& done);
 
 class RpcServer {
@@ -53,11 +57,14 @@ class RpcServer {
 
   // Handlers are registered by one thread, before Open(). The names of methods are constants.
   void Handle(Methods methods, Pool pool, Handler handler);
-  // Like Pool::kRemote, but in a queue of its own of which at most `running_max` calls run.
+  // Registers a handler as with Pool::kRemote, but in a queue of its own that runs at most
+  // `running_max` calls at once.
   void HandleLimited(Methods methods, const std::string& queue, int running_max, Handler handler);
-  // For a handler that responds later. If it refers to its owner by then, it needs a ticket of tasks().
+  // Registers a handler that responds later. If it still refers to its owner then, it needs a
+  // ticket of tasks().
   void HandleLater(Methods methods, Pool pool, const LateHandler& handler);
-  // For a request in the format of base/fields.h. `handler(const Request&, NodeId from)` is called only if it can be read.
+  // Registers a handler for a request in the format of base/fields.h. `handler(const Request&,
+  // NodeId from)` is called only if the request can be decoded.
   template <class Request, class Typed>
   void HandleFields(std::string_view method, Pool pool, Typed handler) {
     Handle({method}, pool, [handler = std::move(handler)](const Call& call) -> Result<std::string> {
@@ -67,7 +74,7 @@ class RpcServer {
     });
   }
 
-  // The same for a protobuf message.
+  // Works like HandleFields() for a protobuf request.
   template <class Request, class Typed>
   void HandleProto(std::string_view method, Pool pool, Typed handler) {
     Handle({method}, pool, [handler = std::move(handler)](const Call& call) -> Result<std::string> {
@@ -85,7 +92,7 @@ class RpcServer {
 
   void OnCall(NodeId from, std::string_view method, std::string request, Respond respond);
 
-  // The handlers that run, and the work that they have begun.
+  // Returns the group of the running handlers and of the work that they have begun.
   TaskGroup& tasks() { return tasks_; }
 
  private:
@@ -99,7 +106,8 @@ class RpcServer {
   LimitedPool remote_{env_.remote, env_.clock, env_.metrics, "remote/calls"};
   LimitedPool watch_{env_.watch, env_.clock, env_.metrics, "watch/calls", /*running_max=*/4};
   std::list<LimitedPool> limited_;
-  std::map<std::string_view, Entry> entries_;  // Constant once it is open.
+  // The map is constant once the server is open.
+  std::map<std::string_view, Entry> entries_;
   std::atomic<bool> open_{false};
   TaskGroup tasks_;
 };

@@ -13,13 +13,15 @@
 
 namespace quorate::cluster::internal {
 
-// Answer: `length` bytes of a file, or fewer at its end.
+// The next three calls take a ReadPieceRequest, and return `length` bytes of a file, or fewer at
+// its end.
 //
-// `holder` is a partition, and `name` that of NameOfPart().
+// In kReadPackPiece, `holder` is a partition, and `name` is a result of NameOfPart().
 inline constexpr std::string_view kReadPackPiece = "read-pack/2";
 // `holder` is a checkpoint. Its records are the file kStateFile.
 inline constexpr std::string_view kReadFilePiece = "read-file/2";
-// To a node that has called kOfferLfsFiles. `holder` is the number in that call, and `name` one of its ids.
+// Reads from a node that has called kOfferLfsFiles. `holder` is the number in that call, and `name`
+// is one of its ids.
 inline constexpr std::string_view kReadOfferedLfsFile = "read-offered-lfs-file/2";
 struct ReadPieceRequest {
   std::uint64_t holder = 0;
@@ -34,11 +36,12 @@ inline constexpr std::uint64_t kUnknownSize = UINT64_MAX;
 struct TransferFile {
   std::string name;
   std::uint64_t size = kUnknownSize;
-  std::string head{};  // Its first bytes, which the receiver need not ask for.
+  // The first bytes of the file, which the receiver need not request.
+  std::string head{};
 };
 
-// To a member of a group: the caller has packs or LFS files that an entry is about to name. Answered with nothing, once
-// they are durable there.
+// These calls tell a member of a group that the caller has packs or LFS files that an entry is
+// about to name. Answered with nothing, once the files are durable on the member.
 inline constexpr std::string_view kOrderPacks = "take-packs/2";
 inline constexpr std::string_view kOrderLfsFiles = "take-lfs-files/2";
 struct PackOrder {

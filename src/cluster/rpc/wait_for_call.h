@@ -13,7 +13,7 @@
 
 namespace quorate::cluster::internal {
 
-// Blocks.
+// Calls one node, and blocks until the call has ended.
 inline Result<std::string> WaitForCall(peer::Links& links, NodeId to, peer::Channel channel,
                                        std::string_view method, std::string request,
                                        std::chrono::milliseconds timeout) {
@@ -24,7 +24,7 @@ inline Result<std::string> WaitForCall(peer::Links& links, NodeId to, peer::Chan
 
 using Answers = std::map<NodeId, env::Future<Result<std::string>>>;
 
-// All at the same time. Nothing has to wait for the answers.
+// Calls all nodes at the same time. The caller need not wait for the answers.
 inline Answers CallAll(peer::Links& links, const std::vector<NodeId>& nodes,
                        std::string_view method, const std::string& request,
                        std::chrono::milliseconds timeout) {
@@ -38,7 +38,7 @@ inline Answers CallAll(peer::Links& links, const std::vector<NodeId>& nodes,
   return answers;
 }
 
-// Blocks. kCancelled: `cancelled` has returned true.
+// Blocks until the answer arrives. Fails with kCancelled once `cancelled` returns true.
 inline Result<std::string> AwaitAnswer(Answers::mapped_type& answer,
                                        const env::Cancelled& cancelled) {
   return answer.get({.cancelled = cancelled})

@@ -10,7 +10,7 @@
 
 namespace quorate::cluster::internal {
 
-// `timeout` is the one for fast nodes.
+// `timeout` applies to fast nodes, and is extended for slow ones.
 inline Status WaitUntilCurrent(txn::TransactionManager& transactions,
                                std::chrono::milliseconds timeout) {
   const auto read = [&](auto done) { transactions.ReadSnapshot(std::move(done)); };
@@ -24,7 +24,8 @@ inline Status WaitUntilCurrent(txn::TransactionManager& transactions,
 
 namespace quorate::cluster {
 
-// Waits for an election, among fast nodes for a second at most. 0: it has not ended.
+// Waits for an election, for at most a second among fast nodes. Returns the leader, or 0 if the
+// election has not ended.
 inline NodeId AwaitLeader(const txn::TransactionManager& transactions, NodeId self) {
   NodeId leader;
   const auto is_elected = [&] {

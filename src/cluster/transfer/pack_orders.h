@@ -30,23 +30,25 @@ class PackOrders {
  public:
   static constexpr std::chrono::minutes kTimeout{30};
 
-  // `links` outlives the calls. REQUIRES: `packs` is not empty.
+  // `links` must outlive the calls. REQUIRES: `packs` is not empty.
   PackOrders(peer::Links& links, PartitionId partition,
              const std::vector<objects::PackRecord>& packs);
 
-  // The encoded orders with the first bytes of their files, for SendFilled().
+  // Returns the encoded orders with the first bytes of their files, for SendFilled().
   std::vector<std::string> WithHeads(const objects::ObjectStore& store) const;
 
   // `done` gets Ok once all files are durable on `node`. It runs when every order has its answer.
   void Send(NodeId node, Callback<Result<std::string>> done) const;
-  // The same with the result of WithHeads(), unless `node` has many of those to answer.
+  // Works like Send(), but sends the result of WithHeads(). It omits the heads if `node` has many
+  // such orders to answer.
   void SendFilled(NodeId node, const std::vector<std::string>& filled, TransferWindows& windows,
                   Callback<Result<std::string>> done) const;
 
  private:
   struct Order {
     objects::PackKind kind;
-    internal::PackOrder call{};  // Without heads.
+    // The order without the first bytes of its files.
+    internal::PackOrder call{};
   };
 
   void SendOn(peer::Channel channel, NodeId node, const Order& order, std::string request,

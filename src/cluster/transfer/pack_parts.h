@@ -1,4 +1,5 @@
-// Packs beside the log and LFS files of an open replica, as the files of a Transfer.
+// Presents the packs beside the log and the LFS files of an open replica as the files of a
+// Transfer.
 #pragma once
 
 #include <cstdint>
@@ -15,19 +16,19 @@
 
 namespace quorate::cluster {
 
-// The raw digest, and one byte for the part.
+// Returns the file name in a transfer: the raw digest, followed by one byte for the part.
 std::string NameOfPart(const Sha256Digest& digest, objects::PackPart part);
 std::string_view RawDigestOfPart(std::string_view name);
-// kInvalidArgument: `raw` has the wrong size.
+// Fails with kInvalidArgument if `raw` has the wrong size.
 Result<Sha256Digest> ParseRawDigest(std::string_view raw);
 
 // Appends the files of a pack in the order in which they are read. `size` is that of the pack itself.
 void AppendParts(const objects::NamedPack& pack, std::uint64_t size,
                  std::vector<internal::TransferFile>& files);
 
-// The replica of `partition` on `node`.
+// Returns the source that reads from the replica of `partition` on `node`.
 TransferSource SourceOfParts(NodeId node, PartitionId partition);
-// What that node answers. Blocks.
+// Reads a piece on the source node, to answer a transfer. Blocks.
 Result<std::string> ReadPart(const objects::ObjectStore& store, std::string_view name,
                              std::uint64_t offset, std::uint64_t length);
 

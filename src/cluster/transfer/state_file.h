@@ -20,10 +20,10 @@ namespace quorate::cluster {
 
 inline constexpr std::string_view kStateFile = "state";
 
-// Renders pieces on demand, and keeps one key for each. Safe from any thread.
+// StateFile renders pieces on demand, and remembers one key for each piece. Safe from any thread.
 class StateFile {
  public:
-  // `view` does not change, and outlives it.
+  // `view` must not change, and must outlive this object.
   StateFile(const kv::Reader& view, StorageId storage_id);
 
   // Returns fewer than `length` bytes only at the end. Blocks.
@@ -37,7 +37,7 @@ class StateFile {
   std::string end_;
 
   Mutex mutex_;
-  // The first record from such a key on begins at its offset.
+  // Maps an offset to a key. The first record at or after that key begins at the offset.
   std::map<std::uint64_t, std::string> marks_ QUORATE_GUARDED_BY(mutex_);
 };
 

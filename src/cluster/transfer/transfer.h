@@ -26,28 +26,32 @@ namespace quorate::cluster {
 
 struct TransferSource {
   NodeId node;
-  std::string_view method;   // Takes a ReadPieceRequest...
-  std::uint64_t holder = 0;  // ...with this holder.
+  // The call that takes a ReadPieceRequest.
+  std::string_view method;
+  // The holder in each request.
+  std::uint64_t holder = 0;
 };
 
-// Whether a call may succeed when the other node can be reached again.
+// Returns whether a failed call may succeed once the other node can be reached again.
 bool IsLostCall(const Result<std::string>& answer);
 
 class Transfer {
  public:
-  // `links` outlives it.
+  // `links` must outlive this object.
   Transfer(TransferSource source, peer::Links& links, TransferWindows& windows,
            env::Cancelled cancelled);
 
   // Replaces the files that were expected so far. Sends nothing yet.
   void Expect(std::vector<internal::TransferFile> files);
 
-  // Returns the next bytes of a file, and none at its end: at its expected size, or earlier if the other
-  // node has fewer. Expected files before it are skipped, and all if it is not among them. Blocks.
+  // Returns the next bytes of a file, or none at its end. A file ends at its expected size, or
+  // earlier if the other node has fewer bytes. The call skips the expected files before `name`, or
+  // all of them if `name` is not among them. Blocks.
   //
-  // Fails with kCancelled, or as peer::Links::Call(). The reader may then repeat the read, or skip the file.
+  // Fails with kCancelled, or like peer::Links::Call(). The reader may then repeat the read, or
+  // skip the file.
   Result<std::string> Read(const std::string& name, std::uint64_t offset);
-  // The same. Returns nothing if the limit came first.
+  // Works like Read(), but returns nullopt if `limit` is reached first.
   std::optional<Result<std::string>> ReadWithin(const env::WaitLimit& limit,
                                                 const std::string& name, std::uint64_t offset);
 
@@ -59,9 +63,12 @@ class Transfer {
   };
   struct File {
     internal::TransferFile known;
-    std::uint64_t read = 0;   // The reader has the bytes before it.
-    std::uint64_t asked = 0;  // The head and the pieces reach so far.
-    bool ended = false;       // At `read`, before the expected size.
+    // The offset up to which the reader has the bytes.
+    std::uint64_t read = 0;
+    // The offset up to which the head and the requested pieces reach.
+    std::uint64_t asked = 0;
+    // True if the file has ended at `read`, before its expected size.
+    bool ended = false;
     std::vector<Piece> pieces{};
 
     void Seek(std::uint64_t offset);
@@ -79,7 +86,8 @@ class Transfer {
   TransferWindows& windows_;
   const TransferWindows::Hold joined_;
   const env::Cancelled cancelled_;
-  std::deque<File> files_;  // The first one is being read.
+  // The expected files. The first one is being read.
+  std::deque<File> files_;
 };
 
 }  // namespace quorate::cluster

@@ -25,23 +25,28 @@ class TransferWindows : public std::enable_shared_from_this<TransferWindows> {
   // Half of the answers that a connection can queue.
   static constexpr std::uint64_t kWindowBytesMax = 16 << 20;
   static constexpr std::uint64_t kNodeBytesMax = 64 << 20;
-  static constexpr std::uint64_t kOrderBytesMax = 8 << 20;  // For each other node.
+  // The limit on the bytes in unanswered orders to each other node.
+  static constexpr std::uint64_t kOrderBytesMax = 8 << 20;
 
-  // Room for one piece: in the window until Arrive(), and in memory while it lives.
+  // A Slot reserves space for one piece: in the window until Arrive(), and in memory until the slot
+  // is destroyed.
   class Slot;
   using Hold = std::shared_ptr<const void>;
 
-  // Both outlive it.
+  // `clock` and `metrics` must outlive this object.
   TransferWindows(const env::Clock& clock, env::Metrics& metrics);
 
-  // Counts a transfer from `node`. After the last one, the window is forgotten.
+  // Registers a transfer from `node` for as long as the result lives. After the last transfer, the
+  // window is forgotten.
   Hold Join(NodeId node);
 
-  // The transfer has slots of `before` bytes that it reads earlier. Null: it must read those first.
-  // Without any it always gets a slot, so no transfer waits for another one.
+  // Reserves a slot. `before` is the size of the transfer's slots that it reads earlier. Returns
+  // null if the transfer must read those first. A transfer without slots always gets one, so no
+  // transfer waits for another.
   std::shared_ptr<Slot> Reserve(NodeId node, std::uint64_t bytes, std::uint64_t before);
 
-  // For bytes that travel with an order, until its answer. Null: the order must go without them.
+  // Reserves the bytes that travel with an order, until its answer arrives. Returns null if the
+  // order must go without them.
   Hold ReserveForOrder(NodeId node, std::uint64_t bytes);
 
  private:
@@ -49,7 +54,7 @@ class TransferWindows : public std::enable_shared_from_this<TransferWindows> {
     std::uint64_t transfers = 0;
     std::uint64_t in_flight = 0;
     std::uint64_t window = kFirstWindowBytes;
-    // What an answer takes without a queue.
+    // The latency of an answer without queueing.
     std::chrono::nanoseconds base = std::chrono::nanoseconds::max();
 
     bool Admits(std::uint64_t bytes, std::uint64_t before) const;
@@ -75,9 +80,10 @@ class TransferWindows::Slot {
   Slot& operator=(const Slot&) = delete;
 
   std::uint64_t bytes() const { return bytes_; }
-  // The bytes that were in flight on the link when it was reserved, with its own.
+  // Returns the bytes that were in flight on the link when the slot was reserved, including its
+  // own.
   std::uint64_t queued() const { return queued_; }
-  // The call has ended with so many bytes.
+  // Notes that the call has ended and has returned `received` bytes.
   void Arrive(std::uint64_t received);
 
  private:

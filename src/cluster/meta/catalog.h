@@ -32,22 +32,23 @@ namespace quorate::cluster {
 inline constexpr std::string_view kRepositoryKeyPrefix = access::kCatalogKeyPrefix;
 inline constexpr std::string_view kNextPartitionKey = "next-partition";
 
-// Among the keys of the meta partition, which remember it while the deleted fork has forks. Otherwise 0.
+// Returns the origin of a deleted fork from the keys of the meta partition, which remember it while
+// that fork has forks. Otherwise it returns 0.
 PartitionId FindOriginOfDeletedFork(const std::map<std::string, std::string>& keys,
                                     PartitionId fork);
 
-// As in CreateRepositoryOptions.
+// A copy of the members of CreateRepositoryOptions with the same names.
 struct NameRules {
   bool reuses_name = false;
   bool takes_settings = false;
   bool refuses_other_case = false;
 };
 
-// Reads all records from a snapshot of the meta partition, in the order of names. Blocks.
-// kCorruption.
+// Reads all records from a snapshot of the meta partition, sorted by name. Blocks, and may fail
+// with kCorruption.
 Result<std::vector<std::pair<std::string, CatalogRecord>>> ReadCatalog(const txn::Snapshot& meta);
 
-// By the present name. Blocks. kCorruption.
+// Reads a record by the repository's present name. Blocks, and may fail with kCorruption.
 Result<std::optional<CatalogRecord>> ReadRecord(const txn::Snapshot& meta, const std::string& name);
 
 // Returns a txn::QuotaRefusal() if a quota allows no further repository with this name. Quotas that cover `former`,
@@ -58,8 +59,8 @@ Status CheckRepositoryCount(txn::Transaction& transaction, const std::string& na
 // No later repository gets a partition id below `at_least`, except from a block that a running node has reserved.
 Status StageNextPartition(txn::Transaction& transaction, PartitionId at_least);
 
-// Makes a serializable transaction conflict with a rename or the deletion of a repository. kNotFound: `name` is not its
-// present name, or its deletion has begun.
+// Makes a serializable transaction conflict with a rename or the deletion of a repository. Fails
+// with kNotFound if `name` is not its present name, or its deletion has begun.
 Status DeclareNameRead(txn::Transaction& transaction, PartitionId partition,
                        const std::string& name);
 
@@ -76,38 +77,40 @@ Status StageNewName(txn::Transaction& transaction, PartitionId partition, const 
 class Catalog {
  public:
   using ChangeDone = Callback<Status>;
-  // Told of applied entries, after Load(), when the catalog has all of the entry.
+  // After Load(), the catalog reports applied entries to the observer, each once the catalog has
+  // the whole entry.
   struct Observer {
-    std::function<void(PartitionId)>
-        deleted;  // By another node. Also told when the deletion begins.
+    // Reports a deletion by another node. It is also called when the deletion begins.
+    std::function<void(PartitionId)> deleted;
     std::function<void(PartitionId)> renamed;
-    // Asked before a free name is given away. An error refuses it.
+    // Runs before a free name is assigned. An error refuses the name.
     std::function<Status(const std::string&)> check_not_reserved{};
     // Reports each change of a record, also one by this node. The catalog's mutex is held.
     std::function<void(PartitionId)> changed = [](PartitionId) {};
   };
 
-  // `strand` outlives it and may block: changes are staged on it.
+  // The catalog stages changes on `strand`, which must outlive it and must allow blocking.
   Catalog(env::Strand& strand, Observer observer);
 
   Catalog(const Catalog&) = delete;
   Catalog& operator=(const Catalog&) = delete;
 
-  // txn::TransactionManagerDeps::on_keys of the meta partition, also before Load().
+  // Receives txn::TransactionManagerDeps::on_keys of the meta partition. It may be called before
+  // Load().
   void OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates);
 
-  // Reads everything. Before any call below. Blocks. `done` callbacks of later calls run before
-  // `meta` has stopped.
+  // Reads all records, and must precede the calls below. Blocks. The `done` callbacks of later
+  // calls run before `meta` has stopped.
   Status Load(txn::TransactionManager& meta);
 
-  // By the present name only.
+  // Finds a record by its present name only.
   std::optional<CatalogRecord> Find(const std::string& name) const;
-  // By the present name, or a former one.
+  // Finds a partition by a present or former name.
   std::optional<PartitionId> Resolve(const std::string& name) const;
-  // With its present name.
+  // Returns the partition's present name and its record.
   std::optional<std::pair<std::string, CatalogRecord>> FindNamed(PartitionId partition) const;
   std::optional<CatalogRecord> Find(PartitionId partition) const;
-  // The present name.
+  // Returns the partition's present name.
   std::optional<std::string> FindName(PartitionId partition) const;
   // Returns true from the beginning of a deletion, and for a partition that has no record.
   bool IsDeleted(PartitionId partition) const;
@@ -115,45 +118,57 @@ class Catalog {
   bool Knows(const std::string& name) const;
   // Returns the name of the repository from which `fork` was forked, if that still exists.
   std::optional<std::string> FindOrigin(const std::string& fork) const;
-  // In the order of names.
+  // Returns all records, sorted by name.
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
   // Returns at most `count` partitions in the order of ids, which a rename does not disturb.
   std::vector<PartitionId> ListPartitionsAfter(PartitionId partition, std::size_t count) const;
-  // Every copy in memory of the meta partition has the entries up to here.
+  // Returns the LSN up to which every in-memory copy of the meta partition on this node has the
+  // entries.
   Lsn position() const;
-  // At least the partitions of which a later entry has changed the record or the descriptor.
-  // Nothing: `lsn` is too long ago, or before Load(). A reader takes its next `lsn` from position() before this call.
+  // Returns at least the partitions whose record or descriptor an entry after `lsn` has changed.
+  // Returns nullopt if `lsn` is too old or precedes Load(). A reader takes its next `lsn` from
+  // position() before this call.
   std::optional<std::set<PartitionId>> ListChangedAfter(Lsn lsn) const {
     return changes_.ListAfter(lsn.value);
   }
-  // At most `count` of its origins, its forks and their relatives, the closest first. Those with forks may have been deleted.
+  // Returns at most `count` of the partition's origins, forks and their relatives, the closest
+  // first. Relatives that have forks may have been deleted.
   std::vector<PartitionId> ListFamily(PartitionId partition, std::size_t count = SIZE_MAX) const;
-  // The first origin of its family, which may have been deleted. Itself if it is no fork.
+  // Returns the first origin of the partition's family, which may have been deleted. A partition
+  // that is not a fork is its own first origin.
   PartitionId FindFirstOrigin(PartitionId partition) const;
-  // Those that are not kReady.
+  // Returns the records that are not kReady.
   std::vector<std::pair<std::string, CatalogRecord>> ListUnfinished() const;
   // Takes no lock unless some record is unfinished.
   bool IsUnfinishedFork(const std::string& name) const;
   std::size_t size() const;
-  // Ids below it were handed out once, and are never handed out again.
+  // Ids below the result were handed out once, and are never handed out again.
   PartitionId next_partition() const;
-  // The newest entry with which this node has added or changed a record. It is committed.
+  // Returns the newest entry with which this node has added or changed a record. That entry is
+  // committed.
   Position newest_change() const;
 
   // Waits until this node has every committed change, so a majority of the catalog is in reach. `done` runs on `strand`.
   void Confirm(Callback<Status> done);
   // Hands out a partition id that no other caller on any node gets. `done` runs on `strand`.
   void TakeId(Callback<Result<PartitionId>> done);
-  // Takes `record` in. kAlreadyExists, also for a former or reserved name unless `rules` allow it. `done` of this and the next
-  // three runs on the meta partition's strand, or on `strand` if nothing could be staged; the
-  // errors are those of txn::RunTransaction().
+  // Adds `record`. Fails with kAlreadyExists if the name is in use, or is a former or reserved name
+  // that `rules` do not allow.
+  //
+  // For this method and the next three, `done` runs on the meta partition's strand, or on `strand`
+  // if nothing could be staged. They fail like txn::RunTransaction().
   void Add(std::string name, CatalogRecord record, NameRules rules, ChangeDone done);
-  // Several nodes may work on one deletion, and the name may change or be in use again before the slowest is through. So these
-  // go by the partition. kNotFound: it has no record, or its deletion has begun, which nothing undoes.
+  // Several nodes may work on one deletion, and the name may change or be reused before the slowest
+  // has finished. The next three methods therefore identify a record by its partition.
+  //
+  // SetState() fails with kNotFound if the partition has no record, or its deletion has begun,
+  // which nothing undoes.
   void SetState(PartitionId partition, CatalogRecord::State state, ChangeDone done);
-  // Marks an unfinished fork as kDeleting. kNotFound: it is none any more. Of this and SetState() only one succeeds.
+  // Marks an unfinished fork as kDeleting. Fails with kNotFound if the record is no longer an
+  // unfinished fork. If this call races with SetState(), only one succeeds.
   void GiveUpFork(PartitionId partition, ChangeDone done);
-  // With its former names. Its forks stay related to its origin. Ok, too, if there is no such record.
+  // Removes the record with its former names. Its forks stay related to its origin. A missing
+  // record is not an error.
   void Remove(PartitionId partition, ChangeDone done);
 
  private:
@@ -161,7 +176,8 @@ class Catalog {
   void ReserveIds();
   void Reserved(const Status& committed, PartitionId first);
   struct Wanted {
-    std::optional<CatalogRecord::State> state{};  // Nothing: the record is removed.
+    // The new state, or nullopt to remove the record.
+    std::optional<CatalogRecord::State> state{};
     bool only_of_fork = false;
   };
   void Update(PartitionId partition, Wanted wanted, ChangeDone done);
@@ -169,8 +185,11 @@ class Catalog {
     std::string name{};
     std::optional<CatalogRecord> before{};
     std::optional<CatalogRecord> after{};
-    Status result{};            // Of an edit without a name, which commits nothing.
-    bool awaits_apply = false;  // It changes other keys, which the copy in memory gets only then.
+    // The result of an edit without a name, which commits nothing.
+    Status result{};
+    // True if the edit changes other keys, which the copy in memory gets only when the entry is
+    // applied.
+    bool awaits_apply = false;
   };
   // `plan` runs on strand_ for each attempt, and may stage other keys.
   void Change(std::function<Result<Edit>(txn::Transaction&)> plan, ChangeDone done);
@@ -180,10 +199,10 @@ class Catalog {
   Result<bool> StageLinksOfFamily(txn::Transaction& transaction,
                                   const CatalogRecord& removed) const;
   PartitionId FindOriginOf(PartitionId partition) const QUORATE_REQUIRES(mutex_);
-  // At most `count`, also deleted ones that have forks.
+  // Returns at most `count` forks, including deleted ones that have forks.
   std::vector<PartitionId> ListForksOf(PartitionId origin, std::size_t count) const
       QUORATE_REQUIRES(mutex_);
-  // What an entry has done to the records that were there before it.
+  // The existing records that an entry has deleted or renamed.
   struct News {
     std::vector<PartitionId> deleted{};
     std::vector<PartitionId> renamed{};
@@ -195,13 +214,17 @@ class Catalog {
   void Set(const std::string& name, const std::optional<CatalogRecord>& record)
       QUORATE_REQUIRES(mutex_);
 
-  txn::TransactionManager* meta_ = nullptr;  // Set by Load().
-  Lsn loaded_at_;                            // The same.
+  // Load() sets the next two members.
+  txn::TransactionManager* meta_ = nullptr;
+  // The LSN of the snapshot that Load() read.
+  Lsn loaded_at_;
   env::Strand& strand_;
   const Observer observer_;
 
-  // Used on strand_ alone.
-  std::deque<Callback<Result<PartitionId>>> waiting_;  // For ids.
+  // The following members are used only on `strand_`.
+
+  // The callers that wait for ids.
+  std::deque<Callback<Result<PartitionId>>> waiting_;
   bool reserving_ = false;
   PartitionId next_id_;  // The block of ids that this node may hand out: [next_id_, end_of_ids_).
   PartitionId end_of_ids_;
@@ -212,11 +235,14 @@ class Catalog {
   mutable Mutex mutex_;  // Guards the members below.
   std::map<std::string, CatalogRecord> records_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::string> names_ QUORATE_GUARDED_BY(mutex_);
-  std::map<std::string, std::string> present_names_ QUORATE_GUARDED_BY(mutex_);  // By former name.
-  // The same pairs, with the present name first.
+  // Maps each former name to the present one.
+  std::map<std::string, std::string> present_names_ QUORATE_GUARDED_BY(mutex_);
+  // The pairs of `present_names_`, with the present name first.
   std::set<std::pair<std::string, std::string>> former_names_ QUORATE_GUARDED_BY(mutex_);
-  std::set<std::pair<PartitionId, PartitionId>> forks_ QUORATE_GUARDED_BY(mutex_);  // By origin.
-  // By deleted fork that still has forks, and the same pairs by origin.
+  // Pairs of an origin and its fork.
+  std::set<std::pair<PartitionId, PartitionId>> forks_ QUORATE_GUARDED_BY(mutex_);
+  // Maps each deleted fork that still has forks to its origin. `deleted_forks_` has the same pairs
+  // with the origin first.
   std::map<PartitionId, PartitionId> origins_of_deleted_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::pair<PartitionId, PartitionId>> deleted_forks_ QUORATE_GUARDED_BY(mutex_);
   std::set<std::string> unfinished_ QUORATE_GUARDED_BY(mutex_);
@@ -224,8 +250,10 @@ class Catalog {
   // Names that this node has changed, until its replica of the meta partition applies the change.
   std::map<std::string, Lsn> ahead_ QUORATE_GUARDED_BY(mutex_);
   Position newest_change_ QUORATE_GUARDED_BY(mutex_);
-  Lsn seen_ QUORATE_GUARDED_BY(mutex_);  // The newest entry of which OnKeys() was told.
-  std::map<Lsn, std::vector<txn::KeyUpdate>> early_ QUORATE_GUARDED_BY(mutex_);  // Before Load().
+  // The newest entry that OnKeys() has received.
+  Lsn seen_ QUORATE_GUARDED_BY(mutex_);
+  // The entries that arrived before Load().
+  std::map<Lsn, std::vector<txn::KeyUpdate>> early_ QUORATE_GUARDED_BY(mutex_);
   bool loaded_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 

@@ -1,4 +1,4 @@
-// What the catalog records of one repository, and its bytes: docs/formats/catalog.md.
+// The catalog's record of one repository, and its encoding. See docs/formats/catalog.md.
 #pragma once
 
 #include <cstdint>
@@ -25,27 +25,31 @@ struct CatalogRecord {
   // The replicas with which the group began: its first voters. Each of them creates the group with
   // exactly these. If the stored record lists none, the one replica is 1.
   std::vector<ReplicaId> first_members{};
-  // Only of a fork that is not finished, which no client finds: its origin, and the node that makes it.
+  // The origin of an unfinished fork, and the node that creates it. Other records have neither. No
+  // client finds such a fork.
   PartitionId origin{};
   NodeId forked_by{};
   RepositoryIdentity identity{};
-  // So a record that was renamed and renamed back is not the one that a slow node expects.
+  // The number of renames. With it, a record that was renamed and renamed back differs from the one
+  // that a slow node expects.
   std::uint64_t renames = 0;
 
   bool is_unfinished_fork() const { return origin != PartitionId{}; }
-  // Another node may have acknowledged such a creation, also through this one. A group never undoes it.
+  // Returns whether a group of several members is creating the repository. Another node may have
+  // acknowledged such a creation, even through this node, so the group never undoes it.
   bool is_created_by_group() const {
     return state == State::kCreating && !is_unfinished_fork() && first_members.size() > 1;
   }
 
   std::string Encode() const;
-  // kCorruption: Encode() cannot have written the bytes, or the format is newer.
+  // Fails with kCorruption if Encode() cannot have written the bytes, or the format is newer.
   static Result<CatalogRecord> Decode(std::string_view bytes);
 
   friend bool operator==(const CatalogRecord&, const CatalogRecord&) = default;
 };
 
-// The kAlreadyExists for a caller that wants the name of `holder`. Its message says whether the name may become free.
+// Returns the kAlreadyExists error for a caller that wants the name of `holder`. Its message says
+// whether the name may become free.
 Error NameInUse(const std::string& name, const CatalogRecord& holder);
 
 }  // namespace quorate::cluster

@@ -29,7 +29,8 @@ std::string KeyOf(NodeId node) {
 struct Announcement {
   std::uint32_t version = 1;
   std::int64_t since = 0;  // Microseconds since 1970. Only nodes of version 6 read it.
-  Term term{};             // Of the meta partition, at the last start of a node without others.
+  // The term of the meta partition at the last start of a node without others.
+  Term term{};
   std::int64_t stamp = 0;  // RunningTime::Stamp() in microseconds.
 
   static Announcement Parse(const std::optional<std::string>& value) {

@@ -48,23 +48,25 @@ class ClusterVersion {
                  std::function<void(std::uint32_t)> on_upgrade)
       : own_(own), clock_(clock), logger_(logger), on_upgrade_(std::move(on_upgrade)) {}
 
-  // For each key from txn::TransactionManagerDeps::on_keys of the meta partition.
+  // Receives each key from txn::TransactionManagerDeps::on_keys of the meta partition.
   void OnKey(const std::string& key, const std::optional<std::string>& value);
-  // Before the calls below. `links` is null for a node that stands alone for ever.
-  // kInvalidArgument: the cluster uses a newer version than this node understands.
+  // Must precede the calls below. `links` is null for a node that always stands alone. Fails with
+  // kInvalidArgument if the cluster uses a newer version than this node understands.
   Status Load(NodeId self, txn::TransactionManager& meta, RunningTime& running_time,
               peer::Links* links);
 
   std::uint32_t own() const { return own_; }
   std::uint32_t in_use() const { return std::max(stored_.load(), kOldestVersion); }
-  // Whether this node's replica of the meta partition still has a version below kOldestVersion.
+  // Returns whether this node's replica of the meta partition still has a version below
+  // kOldestVersion.
   bool is_below_oldest() const { return stored_ < kOldestVersion; }
 
-  // These block on the group of the meta partition.
+  // The following methods block on the group of the meta partition.
 
-  // Records what this node understands, for the other nodes.
+  // Records the newest version that this node understands, for the other nodes.
   Status Announce();
-  // The same for a node without others, once in each process. Has no effect on a node with others.
+  // Announces the version of a node without others, once in each process. It has no effect on a
+  // node with others.
   Status AnnounceAlone();
   // Stores kOldestVersion if the stored version is lower. Asks no other node, because a node that does not understand
   // that version cannot connect to this one.
@@ -75,9 +77,10 @@ class ClusterVersion {
   // Like Require(), but also succeeds if this node cannot apply the new version in time.
   Status Adopt(std::uint32_t version);
 
-  // These read this node's replica of the meta partition.
+  // The following methods read this node's replica of the meta partition.
 
-  // The running time since the last node announced own(). Nothing if a node has not done so.
+  // Returns the running time since the last node announced own(), or nullopt if a node has not done
+  // so.
   Result<std::optional<std::chrono::microseconds>> FindTimeSinceUpgrade() const;
   // Asks the other nodes whether they understand `version`. Blocks for two seconds at most.
   Result<std::vector<NodeBehind>> FindNodesBehind(std::uint32_t version) const;
@@ -94,7 +97,7 @@ class ClusterVersion {
   const std::function<void(std::uint32_t)> on_upgrade_;
   std::atomic<std::uint32_t> stored_{1};
 
-  // Set by Load().
+  // Load() sets the following members.
   NodeId self_;
   txn::TransactionManager* meta_ = nullptr;
   RunningTime* running_time_ = nullptr;

@@ -21,7 +21,8 @@ namespace quorate::cluster {
 
 struct GroupDescriptor {
   Lsn epoch{};
-  std::vector<ReplicaId> voters{};  // Both ascending.
+  // Voters and learners are each sorted in ascending order.
+  std::vector<ReplicaId> voters{};
   std::vector<ReplicaId> learners{};
 
   bool Contains(ReplicaId replica) const;
@@ -29,26 +30,28 @@ struct GroupDescriptor {
 
 class Descriptors {
  public:
-  // Nothing removes one.
+  // A value of nullopt removes the descriptor.
   using Changes = std::map<PartitionId, std::optional<GroupDescriptor>>;
 
-  // Nothing: it is not the key of a descriptor.
+  // Returns nullopt if `key` is not the key of a descriptor.
   static std::optional<PartitionId> PartitionOfKey(const std::string& key);
 
-  // Before the calls below.
+  // Must precede the calls below.
   void SetCluster(std::string cluster) { cluster_ = std::move(cluster); }
-  // For each key from txn::TransactionManagerDeps::on_keys of the meta partition, also before Load().
+  // Receives each key from txn::TransactionManagerDeps::on_keys of the meta partition. It may be
+  // called before Load().
   void OnKey(const std::string& key, const std::optional<std::string>& value);
-  // Reads everything. Blocks.
+  // Reads all descriptors. Blocks.
   Status Load(const txn::TransactionManager& meta);
 
   std::optional<GroupDescriptor> Find(PartitionId partition) const;
-  // The partitions that have a key, also a void one.
+  // Returns the partitions that have a key, even if its descriptor is invalid.
   std::vector<PartitionId> List() const;
-  // Those whose descriptor was loaded or has changed since the last call.
+  // Returns the partitions whose descriptor was loaded or has changed since the last call.
   std::set<PartitionId> TakeChanged();
 
-  // In one transaction. A descriptor never replaces a newer one. Blocks on the store, but not for the commit.
+  // Stores all changes in one transaction. A descriptor never replaces a newer one. The call blocks
+  // on the store, but does not wait for the commit.
   void Store(txn::TransactionManager& meta, const Changes& changes, Callback<Status> done) const;
 
  private:
@@ -58,8 +61,8 @@ class Descriptors {
   std::string cluster_;
 
   mutable Mutex mutex_;  // Guards what follows.
-  std::map<PartitionId, std::optional<GroupDescriptor>> known_
-      QUORATE_GUARDED_BY(mutex_);  // Nothing: void.
+  // A value is nullopt if the descriptor is invalid: it is malformed or belongs to another cluster.
+  std::map<PartitionId, std::optional<GroupDescriptor>> known_ QUORATE_GUARDED_BY(mutex_);
   std::set<PartitionId> changed_ QUORATE_GUARDED_BY(mutex_);
 };
 

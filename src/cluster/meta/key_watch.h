@@ -21,7 +21,8 @@
 
 namespace quorate::cluster {
 
-// Nothing: the key does not exist. The two values differ.
+// The two values of a changed key, which always differ. A value is nullopt if the key does not
+// exist.
 struct KeyDifference {
   std::optional<std::string> before{};
   std::optional<std::string> after{};
@@ -38,11 +39,11 @@ class KeyWatch {
   using Filter = bool (*)(std::string_view key);
   static constexpr std::size_t kBytesMax = 32 << 20;
 
-  // It gets the entries after `missed`.
+  // The watch receives the entries after `missed`.
   KeyWatch(Filter filter, Lsn missed) : filter_(filter), missed_(missed) {}
 
-  // `lsn` is that of a snapshot. Returns the differences from the snapshot of the last call. Nothing: they are unknown, as at
-  // the first call.
+  // Returns the differences between the snapshot of the last call and the snapshot at `lsn`.
+  // Returns nullopt if they are unknown, as at the first call.
   std::optional<KeyDifferences> AdvanceTo(Lsn lsn);
 
  private:
@@ -62,11 +63,12 @@ class KeyWatches {
  public:
   // The watch ends with its last owner, which may outlive this object.
   std::shared_ptr<KeyWatch> Watch(KeyWatch::Filter filter);
-  // txn::TransactionManagerDeps::on_keys of the meta partition.
+  // Receives txn::TransactionManagerDeps::on_keys of the meta partition.
   void OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates);
 
  private:
-  Mutex mutex_;  // Locked before that of a watch.
+  // This mutex is locked before the mutex of a watch.
+  Mutex mutex_;
   Lsn newest_ QUORATE_GUARDED_BY(mutex_);
   std::vector<std::weak_ptr<KeyWatch>> watches_ QUORATE_GUARDED_BY(mutex_);
 };

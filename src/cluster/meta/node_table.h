@@ -25,22 +25,28 @@ namespace quorate::cluster {
 struct NodeRecord {
   enum class State : std::uint8_t {
     kMember = 1,
-    kLeaving = 2,   // Its replicas move to other nodes; then it is removed.
-    kRemoved = 3,   // Its id is never used again, and no node talks to it.
-    kDrained = 4,   // A member that leads nothing, and whose replicas move to other nodes.
-    kReplaced = 5,  // Away: other nodes get its replicas now. A member again once it is back.
+    // The node's replicas move to other nodes, and then it is removed.
+    kLeaving = 2,
+    // The node's id is never used again, and no node talks to it.
+    kRemoved = 3,
+    kDrained = 4,  // A member that leads nothing, and whose replicas move to other nodes.
+    // The node is away, and other nodes get its replicas now. It is a member again once it is back.
+    kReplaced = 5,
   };
-  // Chosen when the node joins. Only a recovery changes it.
+  // The role is chosen when the node joins. Only a recovery changes it.
   enum class Role : std::uint8_t {
     kFull = 0,
-    kReadReplica = 1,  // It only learns, and no group counts on it.
-    kPromoted = 2,     // A full node that was a read replica.
+    // The node has only learners, and no group counts on it.
+    kReadReplica = 1,
+    kPromoted = 2,  // A full node that was a read replica.
   };
   State state = State::kMember;
-  std::uint64_t incarnation = 0;  // Of the data directory that joined.
-  std::string peer_address;       // HOST:PORT; empty if the node has none.
+  // The incarnation of the data directory that joined.
+  std::uint64_t incarnation = 0;
+  std::string peer_address;  // HOST:PORT; empty if the node has none.
   std::string http_address;
-  std::string zone{};  // `serve --zone`; at most 255 bytes.
+  // The value of `serve --zone`, which has at most 255 bytes.
+  std::string zone{};
   Role role = Role::kFull;
   std::vector<std::string> hold{};  // NodeOptions::hold of a read replica.
 
@@ -52,9 +58,9 @@ struct NodeRecord {
   friend bool operator==(const NodeRecord&, const NodeRecord&) = default;
 };
 
-// Those of all records begin like this.
+// The key prefix of all node records.
 inline constexpr std::string_view kNodeKeys = "node/";
-// Nothing: the key is none of them.
+// Returns nullopt if `key` is not the key of a node record.
 std::optional<NodeId> ParseNodeKey(std::string_view key);
 
 // Reads all records from a snapshot of the meta partition. Blocks. Those that cannot be read are left
@@ -64,7 +70,7 @@ Result<std::map<NodeId, NodeRecord>> ReadNodes(const txn::Snapshot& meta);
 class NodeTable {
  public:
   using Nodes = std::map<NodeId, NodeRecord>;
-  // Told of each new or changed record.
+  // Receives each new or changed record.
   using Observer = std::function<void(NodeId, const NodeRecord&)>;
 
   explicit NodeTable(Observer on_change) : on_change_(std::move(on_change)) {}
@@ -72,31 +78,33 @@ class NodeTable {
   NodeTable(const NodeTable&) = delete;
   NodeTable& operator=(const NodeTable&) = delete;
 
-  // For each key from txn::TransactionManagerDeps::on_keys of the meta partition.
+  // Receives each key from txn::TransactionManagerDeps::on_keys of the meta partition.
   void OnKey(const std::string& key, const std::optional<std::string>& value);
-  // Reads everything. Blocks.
+  // Reads all records. Blocks.
   Status Load(txn::TransactionManager& meta);
 
   Nodes List() const;
-  // Nothing: this node has not heard of it yet.
+  // Returns nullopt if this node has not heard of `node` yet.
   std::optional<NodeRecord::Role> FindRole(NodeId node) const;
   bool IsReadReplica(NodeId node) const { return FindRole(node) == NodeRecord::Role::kReadReplica; }
-  // False for a node that this one has not heard of yet.
+  // Returns false for a node that this one has not heard of yet.
   bool IsRemoved(NodeId node) const;
-  // The voters that each repository should have.
+  // Returns the number of voters that each repository should have.
   std::size_t replicas() const;
 
   // NodeCommands::SetReplicas() checks the number.
   Status SetReplicas(std::size_t replicas);
-  // Takes a node in and returns its id. A second call with the same incarnation returns the same id, and keeps the role.
+  // Adds a node and returns its id. A second call with the same incarnation returns the same id,
+  // and keeps the role.
   Result<NodeId> Join(const NodeRecord& node);
-  // `node` has these addresses from now on. An empty one for clients leaves that as it is.
+  // Stores the addresses of `node`. An empty address for clients leaves the stored one unchanged.
   Status Announce(NodeId node, const NodeRecord& record);
-  // kNotFound: there is no such node, or it was removed. kConflict: it got a third state meanwhile.
+  // Fails with kNotFound if the node does not exist or was removed, and with kConflict if it got a
+  // third state meanwhile.
   Status SetState(NodeId node, NodeRecord::State state);
   // Makes full nodes of all members at once, if only read replicas are left.
   Status PromoteIfNoFullNode();
-  // This node is removed, and does not follow the meta partition any more.
+  // Notes in memory that this node is removed, because it no longer follows the meta partition.
   void SetRemovedHere(NodeId self);
 
  private:

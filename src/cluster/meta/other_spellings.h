@@ -21,12 +21,13 @@ struct OtherSpelling {
   friend bool operator==(const OtherSpelling&, const OtherSpelling&) = default;
 };
 
-// Present names first. Leaves out the repository `name` itself, and those whose deletion has begun.
+// Returns present names before former ones. It omits the repository `name` itself, and repositories
+// whose deletion has begun.
 Result<std::vector<OtherSpelling>> FindOtherSpellings(const txn::Snapshot& meta,
                                                       const std::string& name);
 
-// Returns kPermissionDenied if there is one, without naming it. Otherwise a serializable transaction conflicts with each
-// creation or rename that adds one.
+// Fails with kPermissionDenied if another spelling exists, without naming it. Otherwise a
+// serializable transaction conflicts with each creation or rename that adds one.
 Status CheckNoOtherSpelling(txn::Transaction& transaction, const std::string& name);
 
 }  // namespace quorate::cluster

@@ -24,34 +24,38 @@ namespace quorate::cluster {
 
 class RunningTime {
  public:
-  // The leader stores the counter at least so often.
+  // The leader stores the counter at least once in this interval.
   static constexpr std::chrono::hours kTickMax{1};
 
-  // The references outlive it.
+  // All references must outlive this object.
   struct Deps {
     const env::Clock& clock;
     txn::TransactionManager& meta;
     std::string epoch;
-    std::chrono::microseconds tick;  // It is shortened to kTickMax.
+    // The interval at which the leader stores the counter. It is capped at kTickMax.
+    std::chrono::microseconds tick;
     std::function<bool()> ages_data;
   };
   explicit RunningTime(Deps deps) : deps_(std::move(deps)) {}
 
-  // One word. A recovery changes it, because it may choose a catalog with another counter. Stamps count only in their epoch.
+  // Returns the counter's epoch, which is one word. A recovery changes it, because it may choose a
+  // catalog with another counter. Stamps are valid only in their epoch.
   const std::string& epoch() const { return deps_.epoch; }
-  // Whether the cluster version lets repositories and archives store stamps. Until then no data is old.
+  // Returns whether the cluster version lets repositories and archives store stamps. Until then no
+  // data is old.
   bool ages_data() const { return deps_.ages_data(); }
 
-  // The stored counter, which is never ahead.
+  // Returns the stored counter, which is never ahead.
   Result<std::chrono::microseconds> Passed() const;
-  // With the time since the last tick. It is exact on the leader, and may lack a tick on other nodes.
+  // Returns the counter plus the time since the last tick. The result is exact on the leader, and
+  // may lack a tick on other nodes.
   Result<std::chrono::microseconds> Estimate(const txn::Snapshot& meta);
-  // A time that is never behind. Needs a majority of the meta partition.
+  // Returns a time that is never behind. It needs a majority of the meta partition.
   Result<std::chrono::microseconds> Stamp();
 
-  // Every second, on every node. The leader stores the counter if a tick is due.
+  // Every node calls this once a second. The leader stores the counter if a tick is due.
   Status Poll();
-  // For a planned stop: the leader stores the counter now, unless less than a second has passed.
+  // Makes the leader store the counter at a planned stop, unless less than a second has passed.
   Status Flush(env::Cancelled cancelled = {});
 
  private:

@@ -20,15 +20,15 @@ namespace quorate::cluster {
 
 class UpgradeFinalizer {
  public:
-  // `version` and `meta` outlive it.
+  // `version` and `meta` must outlive this object.
   UpgradeFinalizer(const NodeEnv& env, ClusterVersion& version, txn::TransactionManager& meta,
                    std::chrono::microseconds may_go_back_for)
       : env_(env), version_(version), meta_(meta), may_go_back_for_(may_go_back_for) {}
 
-  // Now and then, by one thread at a time: raises the version if that is due. Blocks.
+  // Raises the version if that is due. Call it periodically, from one thread at a time. Blocks.
   Status Poll();
 
-  // Nothing if no rise is pending. Blocks for two seconds at most.
+  // Returns nullopt if no rise is pending. Blocks for two seconds at most.
   Result<std::optional<FinalizationDescription>> Describe() const;
 
  private:

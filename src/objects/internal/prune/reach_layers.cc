@@ -58,22 +58,22 @@ void ReachLayers::MergeSmallestLayers() {
     smallest = size_at(at) < size_at(smallest) ? at : smallest;
   }
   const Layer& lower = *smallest[0];
-  Layer repacked = *smallest[1];
-  const git::ObjectFormat format = repacked.tips.front().format();
+  Layer merged = *smallest[1];
+  const git::ObjectFormat format = merged.tips.front().format();
   Ids ids;
-  for (const NameSet* const names : {&lower.names, &std::as_const(repacked).names}) {
+  for (const NameSet* const names : {&lower.names, &std::as_const(merged).names}) {
     for (std::size_t i = 0; i < names->count(); ++i) {
       ids.push_back(git::ObjectId::FromRaw(format, names->At(i)).value());
     }
   }
-  repacked.names = SortedNamesOf(format, std::move(ids));
+  merged.names = SortedNamesOf(format, std::move(ids));
   for (const git::ObjectId& tip : lower.tips) {
-    if (repacked.linked_tips.erase(tip) == 0) {
-      repacked.tips.push_back(tip);
+    if (merged.linked_tips.erase(tip) == 0) {
+      merged.tips.push_back(tip);
     }
   }
-  repacked.linked_tips.insert(lower.linked_tips.begin(), lower.linked_tips.end());
-  *layers_.erase(smallest) = std::make_shared<const Layer>(std::move(repacked));
+  merged.linked_tips.insert(lower.linked_tips.begin(), lower.linked_tips.end());
+  *layers_.erase(smallest) = std::make_shared<const Layer>(std::move(merged));
 }
 
 // Counts up to the lowest layer with a tip that is neither among `tips` nor linked from a higher layer. If there is none,

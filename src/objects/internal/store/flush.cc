@@ -22,9 +22,9 @@ constexpr int kDeltaDepthMax = 50;
 // Merges small packs into one. It copies the compressed bytes of each object, unless they are a delta that cannot
 // be kept: only a base that the new pack already has will do, so that no two deltas can apply to
 // each other.
-class Join {
+class PackOfPushes {
  public:
-  explicit Join(git::ObjectFormat format) : assembler_(format) {}
+  explicit PackOfPushes(git::ObjectFormat format) : assembler_(format) {}
 
   void Add(const RecentObjects::Pack& pack) {
     for (const git::UnpackedObject& object : *pack.objects) {
@@ -70,13 +70,13 @@ Result<Lsn> Flush::Run() {
   if (packs.empty()) {
     return newest_;
   }
-  Join join(context_.format);
+  PackOfPushes merged(context_.format);
   Lsn newest = newest_;
   for (const auto& pack : packs) {
-    join.Add(*pack);
+    merged.Add(*pack);
     newest = std::max(newest, pack->lsn);
   }
-  const PackAssembler::Files files = join.Finish();
+  const PackAssembler::Files files = merged.Finish();
   const std::string name = UnsyncedPackName(newest, files.checksum);
   QUORATE_FAULT("git.before_flush");
   // Git finds a pack by its index, so the pack must be there first.

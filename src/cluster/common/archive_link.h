@@ -1,4 +1,5 @@
-// ArchiveLink is what a node asks of its archiver, which starts later and stops earlier (archive/write/archiver.h).
+// ArchiveLink forwards a node's requests to its archiver, which starts later and stops earlier than
+// the node (archive/write/archiver.h).
 //
 // Safe from any thread.
 #pragma once
@@ -16,15 +17,16 @@
 
 namespace quorate::cluster {
 
-// The meta partition has it once any node has written an archive.
+// The meta partition has this key once any node has written an archive.
 inline constexpr const char* kArchiveIdKey = "archive/id";
 
-// All are set, or none. What they use outlives Node::Stop().
+// Either all hooks are set, or none is. The objects that they use must outlive Node::Stop().
 struct ArchiveHooks {
   std::function<ArchiveDescription()> describe{};
-  // The archive has the changes of a partition up to this entry. 0 if that is not known.
+  // Returns the entry up to which the archive has the changes of a partition, or 0 if that entry is
+  // not known.
   std::function<Lsn(PartitionId)> archived{};
-  // ArchiveWait::Await() for a repository of which this node has a replica.
+  // Runs ArchiveWait::Await() for a repository of which this node has a replica.
   std::function<Status(const std::string& name)> catch_up{};
 };
 
@@ -38,12 +40,13 @@ class ArchiveLink {
   }
 
   bool is_set() const { return Get().describe != nullptr; }
-  // Nothing: this node writes no archive.
+  // Describes the archive. Returns nullopt if this node writes none.
   std::optional<ArchiveDescription> Describe() const {
     const ArchiveHooks hooks = Get();
     return hooks.describe ? std::optional(hooks.describe()) : std::nullopt;
   }
-  // Without an archive nothing waits for one: kEverything.
+  // Returns the entry up to which the partition is archived. Without an archive it returns
+  // kEverything, so that no caller waits for one.
   Lsn ArchivedUpTo(PartitionId partition) const {
     const ArchiveHooks hooks = Get();
     return hooks.archived ? hooks.archived(partition) : kEverything;

@@ -21,7 +21,7 @@ class ChangeJournal {
  public:
   static constexpr std::size_t kKept = 1 << 16;
 
-  // The changes up to `position` are unknown. Before the first Add().
+  // Declares the changes up to `position` unknown. Call it before the first Add().
   void BeginAfter(std::uint64_t position) {
     const MutexLock lock(mutex_);
     forgotten_ = newest_ = position;
@@ -43,7 +43,8 @@ class ChangeJournal {
     return newest_;
   }
 
-  // Nothing: some of these changes are unknown.
+  // Returns the partitions that have changed after `position`, or nullopt if some of these changes
+  // are unknown.
   std::optional<std::set<PartitionId>> ListAfter(std::uint64_t position) const {
     const MutexLock lock(mutex_);
     if (position < forgotten_) {

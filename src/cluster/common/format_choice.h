@@ -1,4 +1,5 @@
-// The key in a repository's partition that records that a user has chosen its object format (docs/formats/catalog.md).
+// This key in a repository's partition records that a user has chosen the repository's object
+// format (docs/formats/catalog.md).
 #pragma once
 
 #include <string_view>

@@ -1,4 +1,5 @@
-// The key in a repository's partition that records whether its default branch was chosen (docs/formats/catalog.md).
+// This key in a repository's partition records whether the repository's default branch was chosen
+// (docs/formats/catalog.md).
 #pragma once
 
 #include <string_view>

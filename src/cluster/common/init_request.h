@@ -15,17 +15,19 @@ namespace quorate::cluster {
 
 class InitRequest {
  public:
-  // Gets the number of nodes that the new cluster will have, or 0 if this node has joined one that existed.
+  // The callback gets the number of nodes that the new cluster will have, or 0 if this node has
+  // joined one that existed.
   using Done = Callback<Result<std::size_t>>;
 
   struct Terms {
-    // So many nodes must be waiting, with this one.
+    // The number of nodes that must be waiting, including this one.
     std::size_t nodes = 1;
-    // A program asks, which cannot know whether a cluster was lost here.
+    // True if the request comes from a program, which cannot know whether a cluster was lost here.
     bool unattended = false;
   };
 
-  // `done` runs once, on any thread. kConflict: another request is under way.
+  // Submits a request. `done` runs once, on any thread. It gets kConflict if another request is
+  // under way.
   void Make(Terms terms, Done done);
 
   // Returns the terms of the request, if there is one. From then until Answer(), other nodes must be told that this one is
@@ -34,12 +36,14 @@ class InitRequest {
   bool is_begun() const;
   // Answers the request, if there is one.
   void Answer(Result<std::size_t> outcome);
-  // The same, and all later requests get this answer, too.
+  // Answers the request like Answer(), and gives the same answer to all later requests.
   void Close(const Result<std::size_t>& outcome);
 
-  // A member of a cluster expects one of its nodes at this address. It is asked like those of `join`.
+  // Notes that a member of a cluster expects one of its nodes here. This node then asks `address`
+  // like the addresses in `join`.
   void NoteCaller(const std::string& address);
-  std::string caller() const;  // The last one, or empty.
+  // Returns the last address given to NoteCaller(), or an empty string.
+  std::string caller() const;
 
  private:
   mutable Mutex mutex_;

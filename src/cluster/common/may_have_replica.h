@@ -1,4 +1,5 @@
-// The question to ask before data is deleted or overwritten because no replica uses it.
+// MayHaveReplica() is the check to make before data is deleted or overwritten because no replica
+// uses it.
 #pragma once
 
 #include "base/ids.h"
@@ -7,7 +8,7 @@
 
 namespace quorate::cluster {
 
-// False only if the store has been read, and has no replica under `storage_id`. Blocks.
+// Returns false only if the store has been read, and has no replica under `storage_id`. Blocks.
 inline bool MayHaveReplica(const log::LogStore& logs, StorageId storage_id) {
   const Result<log::Member> member = logs.FindMember(storage_id);
   return member || member.error().code() != Code::kNotFound;

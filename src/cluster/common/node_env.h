@@ -1,4 +1,5 @@
-// What a node is made of besides its own state.
+// NodeEnv has the thread pools, clocks and system services that a node runs on. NodeStores has the
+// stores that its partitions share.
 #pragma once
 
 #include <chrono>
@@ -26,28 +27,35 @@
 
 namespace quorate::cluster {
 
-// Who orders a partition's transactions.
+// LogMode selects the class that orders a partition's transactions.
 enum class LogMode : std::uint8_t {
-  kRaft,   // raft::Replica
-  kLocal,  // log::LocalLog: without Raft, for comparison
+  kRaft,   // raft::Replica orders them.
+  kLocal,  // log::LocalLog orders them without Raft, for comparison.
 };
 
-// Four for probes, four for calls of other nodes, and the rest for background tasks.
+// The watch pool has four threads for probes, four for calls of other nodes, and the rest for
+// background tasks.
 inline constexpr int kWatchThreads = 10;
 
-// All outlive the node, and every Repository it gave away.
+// All members outlive the node, and every Repository that the node has handed out.
 struct NodeEnv {
-  env::StrandPool& core;     // Never blocks.
-  env::StrandPool& storage;  // May block on the disk. Two threads or more.
-  env::StrandPool& log;      // One thread, for the log's writer alone: every push waits for it.
-  env::StrandPool& remote;   // Waits for other nodes, and does nothing that they wait for.
-  // Hand-overs, reports and probes, which must run while a hung disk holds all threads of the pools above.
+  env::StrandPool& core;  // Tasks on this pool never block.
+  // Tasks on this pool may block on the disk. It has two threads or more.
+  env::StrandPool& storage;
+  // This pool has one thread, which only the log's writer uses, because every push waits for it.
+  env::StrandPool& log;
+  // Tasks on this pool wait for other nodes, and do nothing that other nodes wait for.
+  env::StrandPool& remote;
+  // This pool runs hand-overs, reports and probes, which must run while a hung disk holds all
+  // threads of the pools above.
   env::StrandPool& watch;
   env::FileSystem& files;
   env::Mounts& mounts;
   env::ChildLauncher& children;
   const env::Clock& clock;
-  env::WallClock& wall;  // Reads `clock`. The node tells it about its start and about other nodes.
+  // The wall clock reads `clock`. The node informs it of its start and of the clocks of other
+  // nodes.
+  env::WallClock& wall;
   env::Timers& timers;
   env::Random& random;
   env::Logger& logger;
@@ -58,16 +66,17 @@ struct NodeEnv {
             children, clock,   wall, timers, random, logger, metrics};
   }
 
-  // For background work on one of the pools above.
+  // Returns the dependencies for background work on one of the pools above.
   PeriodicTasks::Deps TasksOn(env::StrandPool& pool) const {
     return {.pool = pool, .timers = timers, .clock = clock, .logger = logger, .metrics = metrics};
   }
 };
 
-// Counts the partitions that exist, open or about to be destroyed. Safe from any thread.
+// PartitionCount counts the partitions that exist, open or about to be destroyed. Safe from any
+// thread.
 class PartitionCount {
  public:
-  // Counts as one as long as it lives.
+  // A Presence counts as one partition for as long as it lives.
   class Presence {
    public:
     explicit Presence(std::shared_ptr<PartitionCount> count) : count_(std::move(count)) {
@@ -81,7 +90,7 @@ class PartitionCount {
     const std::shared_ptr<PartitionCount> count_;
   };
 
-  // False if some are still there after `timeout`. Blocks.
+  // Blocks until no partition exists. Returns false if some still exist after `timeout`.
   bool WaitUntilNone(std::chrono::milliseconds timeout) {
     MutexLock lock(mutex_);
     const auto deadline = std::chrono::steady_clock::now() + timeout;
@@ -104,13 +113,15 @@ class PartitionCount {
 
 class TransferWindows;
 
-// What all partitions of a node share. Each holds it, so that it goes with the last of them.
+// NodeStores has what all partitions of a node share. Each partition holds a reference to it, so
+// that it is destroyed with the last of them.
 struct NodeStores {
   std::shared_ptr<env::FileSystem> files;  // Keeps NodeEnv::files of the partitions alive.
   std::unique_ptr<kv::Store> store;
-  std::unique_ptr<kv::GroupWriter> states;  // What partitions apply.
+  std::unique_ptr<kv::GroupWriter> states;  // This writer stores the state that partitions apply.
   std::unique_ptr<log::LogStore> logs;
-  std::shared_ptr<TransferWindows> windows;  // May be null without links to other nodes.
+  // The pointer may be null if the node has no links to other nodes.
+  std::shared_ptr<TransferWindows> windows;
   std::shared_ptr<PartitionCount> partition_count = std::make_shared<PartitionCount>();
   ReserveTurn reserve{};
 };

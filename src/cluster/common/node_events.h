@@ -18,7 +18,7 @@ namespace quorate::cluster {
 
 class NodeEvents {
  public:
-  // `clock` outlives it.
+  // `clock` outlives the NodeEvents.
   explicit NodeEvents(const env::Clock& clock) : clock_(clock) {}
 
   void Add(std::string what) {

@@ -1,4 +1,4 @@
-// How a node is set up.
+// NodeOptions has the configuration of a node, and the callbacks into the program that runs it.
 #pragma once
 
 #include <chrono>
@@ -27,7 +27,7 @@ using MakeLinks =
 using ProbePort =
     std::function<void(std::string address, std::chrono::milliseconds timeout, Callback<bool>)>;
 
-// A store, with the numbers of its writes.
+// OpenedStore is an open store together with the numbers of its writes.
 struct OpenedStore {
   std::unique_ptr<kv::Store> store;
   const kv::WriteNumbers* writes = nullptr;
@@ -35,88 +35,107 @@ struct OpenedStore {
 
 struct NodeOptions {
   std::string data_directory;
-  // Null: the store is RocksDB, in the data directory.
+  // Opens the store. If the function is null, the store is RocksDB in the data directory.
   std::function<OpenedStore()> open_store{};
-  // Null: the node stands alone for ever.
+  // Makes the links to other nodes. If the function is null, the node always stands alone.
   MakeLinks links{};
   std::string peer_address{};  // HOST:PORT at which other nodes reach this one.
-  // Where the node is, as its operator names it. Replicas of a group are in different zones if they can.
+  // The zone is the node's location, as its operator names it. The replicas of a group are placed
+  // in different zones if possible.
   std::string zone{};
-  // A node in none of these zones leads only where no sound node in them can. Empty: all zones lead.
+  // A node in none of these zones leads only where no sound node in them can. If the list is empty,
+  // all zones may lead.
   std::vector<std::string> leader_zones{};
-  // A new node joins as a read replica. The role of a member is in its record (meta/node_table.h).
+  // If true, a new node joins as a read replica. The role of a member is in its record
+  // (meta/node_table.h).
   bool read_replica = false;
-  // A read replica has the repositories that these scopes cover (access/names.h). Empty: all.
+  // A read replica has the repositories that these scopes cover (access/names.h). If the list is
+  // empty, it has all repositories.
   std::vector<std::string> hold{};
-  // Other nodes. A new data directory becomes part of their cluster, and a member asks them for nodes that it misses.
+  // The addresses of other nodes. A new data directory becomes part of their cluster, and a member
+  // asks them for the nodes that it cannot find.
   std::vector<std::string> join{};
   // Returns all addresses of an entry of `join`. May block.
   std::function<std::vector<std::string>(const std::string&)> resolve =
       [](const std::string& entry) { return std::vector{entry}; };
-  // The node waits for others before it can open. Called again and again, on the thread of Node::Open().
+  // Node::Open() calls this function repeatedly, on its own thread, while the node waits for others
+  // before it can open.
   std::function<Status()> on_waiting = [] { return Ok(); };
-  // Lets a new node found the cluster while it waits to join. May be null. Outlives the node.
+  // A request through this object lets a new node bootstrap the cluster while it waits to join. The
+  // pointer may be null. The object outlives the node.
   InitRequest* init = nullptr;
-  // Whether a request without an operator behind it may found the cluster. May block.
+  // Checks whether an unattended request may bootstrap the cluster. May block.
   std::function<Status()> check_no_former_cluster = [] { return Ok(); };
-  // Joining waits for other nodes until this says otherwise.
+  // A joining node waits for other nodes until this function returns true.
   std::function<bool()> cancelled = [] { return false; };
-  // The survivors of the cluster have decided to continue in a new one: the node is to be stopped, recovered
-  // (recovery_file.h) and opened again. Any thread; must not block.
+  // The node calls this function when the survivors of the cluster have decided to continue in a
+  // new one. The program must then stop the node, recover it (recovery_file.h) and open it again.
+  // The function runs on any thread, and must not block.
   std::function<void()> on_recovery = [] {};
-  // The catalog must be copied: the node is to be stopped, and opened again with `copies_directory`. The same threads.
+  // The node calls this function when it must copy the catalog. The program must then stop the
+  // node, and open it again with `copies_directory`. The function runs on any thread, and must not
+  // block.
   std::function<void()> on_old_directory = [] {};
   bool copies_directory = false;
-  // This node was started from an old copy of its disk: the process is to end, and to start again with the same
-  // options. Returns only if it cannot. Any thread.
+  // The node calls this function when it was started from an old copy of its disk. The function
+  // ends the process and starts it again with the same options, and returns only if it cannot. It
+  // runs on any thread.
   std::function<void()> on_old_copy = [] {};
-  // The node must not continue: the process is to end at once, without an orderly stop. Any thread.
+  // The node calls this function when it must not continue. The function ends the process at once,
+  // without an orderly stop. It runs on any thread.
   std::function<void(const Error&)> on_fatal = [](const Error&) {};
-  // How long a node that leaves its cluster still serves, so that load balancers notice it. Any thread.
+  // Returns how long a node that leaves its cluster still serves, so that load balancers notice the
+  // change. It runs on any thread.
   std::function<std::chrono::milliseconds()> leave_notice = [] {
     return std::chrono::milliseconds(0);
   };
-  // For the status of the cluster. Any thread; must not block.
+  // Describes the process for the status of the cluster. It runs on any thread, and must not block.
   std::function<ProcessDescription()> describe_process = [] { return ProcessDescription(); };
-  ProbePort probe_port{};  // Null: the ports of other nodes are not checked.
+  ProbePort probe_port{};  // If the function is null, the ports of other nodes are not checked.
   // The newest cluster version that the node understands. With peer::Versions::min it behaves like the previous release.
   std::uint32_t version = peer::Versions().max;
-  // The catalog's leader stores the running time so often, and at least hourly (meta/running_time.h).
+  // The catalog's leader stores the running time at this interval, and at least hourly
+  // (meta/running_time.h).
   std::chrono::microseconds running_time_tick = std::chrono::hours(1);
-  // The cluster version rises by itself after so much running time since the last node was upgraded.
+  // The cluster version rises by itself after this much running time since the last node was
+  // upgraded.
   std::chrono::microseconds may_go_back_for = std::chrono::days(3);
   LogMode log_mode = LogMode::kRaft;
-  bool accept_damaged_wal = false;  // kv::RocksDbOptions
+  bool accept_damaged_wal = false;  // See kv::RocksDbOptions.
   objects::ObjectStoreOptions objects{};
   txn::TransactionManagerOptions transactions{};
-  // Objects that no reference has needed for so much running time are removed.
+  // Objects that no reference has needed for this much running time are removed.
   std::chrono::microseconds prune_grace = std::chrono::days(10);
-  // With less space on one of its file systems, the node refuses pushes.
+  // The node refuses pushes while one of its file systems has fewer free bytes or files than these.
   std::uint64_t free_bytes_min = 64 << 20;
   std::uint64_t free_files_min = 10'000;
 
-  // A follower begins an election after one to two times this without its leader.
+  // A follower begins an election after it has not heard from its leader for one to two times this
+  // timeout.
   std::chrono::milliseconds election_timeout = txn::Pace::kElectionTimeout;
-  // Other nodes get the replicas of a node that is away, or has a full disk, for so long.
+  // Other nodes get the replicas of a node that is away, or has a full disk, for this long.
   std::chrono::milliseconds replace_after = std::chrono::minutes(10);
-  // Of all copies of partitions to this node together. 0: no limit.
+  // The limit for all copies of partitions to this node together. 0 means no limit.
   std::uint64_t copy_bytes_per_second = 0;
-  // Reads are served for so long after the node has lost a majority (readiness/stale_reads.h).
+  // Reads are served for this long after the node has lost a majority (readiness/stale_reads.h).
   std::chrono::seconds stale_reads{0};
-  // All packs are read against their checksums so often (0: never), and so fast.
+  // The scrubber verifies the checksums of all packs at this interval, and reads at the rate below.
+  // An interval of 0 turns it off.
   std::chrono::microseconds scrub_interval = std::chrono::weeks(1);
   std::uint64_t scrub_bytes_per_second = 16 << 20;
 
-  // Partitions open at once. Beyond, the one that was unused for longest is closed; if all are in
-  // use, FindRepository() of a closed one is refused with kResourceExhausted.
+  // The largest number of partitions that are open at once. At the limit, the partition that was
+  // unused for longest is closed. If all are in use, RepositoryManager::Find() of a closed one
+  // fails with kResourceExhausted.
   std::size_t open_partitions_max = 4096;
-  // So many repositories are opened or deleted at once, each on a thread of the storage pool: at
-  // most half of them, so that the others continue applying.
+  // The largest number of repositories that are opened or deleted at once. Each takes a thread of
+  // the storage pool. The number should be at most half of those threads, so that the others
+  // continue applying entries.
   int openings_max = 1;
   std::chrono::nanoseconds idle_close_after = std::chrono::minutes(5);
 
-  // Objects applied are made durable, so that logs can be truncated, after that time or that many
-  // bytes of log.
+  // Applied objects are synced after this time or after this many bytes of log, so that the logs
+  // can be truncated.
   std::chrono::nanoseconds sync_interval = std::chrono::seconds(5);
   std::size_t sync_bytes = 64 << 20;
 };

@@ -1,4 +1,4 @@
-// The metric that shows whether background jobs come to their end.
+// ReportOverdue() sets the metric that shows whether background jobs finish in time.
 #pragma once
 
 #include <algorithm>

@@ -11,7 +11,7 @@
 
 namespace quorate::cluster {
 
-// The periodic tasks that change a healthy cluster by themselves. A node serves without them.
+// These periodic tasks change a healthy cluster by themselves. A node can serve without them.
 inline constexpr auto kPausableTasks =
     std::to_array<std::string_view>({"balance", "choose_repack", "find_prunable", "scrub"});
 

@@ -1,5 +1,5 @@
-// PeriodicTasks is the shape of a node's background work. Each task has a name and a period, and counts
-// its runs, its failures and its time.
+// PeriodicTasks runs a node's background work. Each task has a name and a period, and counts its
+// runs, its failures and its time.
 //
 // The tasks of one object run one after the other, so a task that waits for other nodes belongs to
 // another object than one that must be on time. The period counts from the end of a run, which bounds
@@ -27,7 +27,7 @@ namespace quorate::cluster {
 
 class PeriodicTasks {
  public:
-  // All outlive it.
+  // All dependencies outlive the PeriodicTasks.
   struct Deps {
     env::StrandPool& pool;
     env::Timers& timers;
@@ -47,8 +47,8 @@ class PeriodicTasks {
   PeriodicTasks(const PeriodicTasks&) = delete;
   PeriodicTasks& operator=(const PeriodicTasks&) = delete;
 
-  // Before Start(). `run` returns a Status, or nothing if it only looks or asks. It logs its own
-  // failures. Tasks with one schedule run in the order in which they were added.
+  // Adds a task. Call it before Start(). `run` returns a Status, or void if it only looks or asks.
+  // It logs its own failures. Tasks with one schedule run in the order in which they were added.
   template <class Run>
   void Add(std::string_view name, Schedule schedule, Run run) {
     if constexpr (std::is_void_v<std::invoke_result_t<Run&>>) {
@@ -59,15 +59,16 @@ class PeriodicTasks {
   }
   void Start();
 
-  // Any thread, after Start(). Runs all tasks once more, as soon as the running one has ended.
+  // Runs all tasks once more, as soon as the running one has ended. Safe from any thread after
+  // Start().
   void RunNow();
-  // Any thread. Runs `work` between two tasks, unless they are cancelled.
+  // Runs `work` between two tasks, unless the tasks are cancelled. Safe from any thread.
   void Post(env::Task work);
 
-  // Any thread. No further task begins.
+  // Prevents any further task from beginning. Safe from any thread.
   void Cancel() { cancelled_ = true; }
-  // Cancels, and waits for the running task. Blocks; not on a thread of the pool. Must precede the
-  // destructor if Start() or Post() was called.
+  // Cancels the tasks, and waits for the running one. Blocks, and must not run on a thread of the
+  // pool. It must precede the destructor if Start() or Post() was called.
   void Stop();
 
  private:
@@ -81,7 +82,7 @@ class PeriodicTasks {
   struct Round {
     Schedule schedule;
     std::vector<Task> tasks{};
-    std::unique_ptr<env::Timer> timer{};  // Used on strand_.
+    std::unique_ptr<env::Timer> timer{};  // The timer is used on strand_.
   };
 
   void AddTask(std::string name, Schedule schedule, std::function<Status()> run);

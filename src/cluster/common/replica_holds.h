@@ -17,23 +17,26 @@ namespace quorate::cluster {
 
 class Repository;
 
-// A client may keep a request open for ever, so no change waits longer.
+// A client may keep a request open for ever, so no change waits for a hold longer than this.
 inline constexpr std::chrono::minutes kHoldMax(10);
 
 class ReplicaHolds {
  public:
   enum class Kind : std::uint8_t {
     kReplica,
-    kLeadership,  // Delays only the balancing of leaders: for work that the next leader would repeat.
+    // This kind delays only the balancing of leaders. It is for work that the next leader would
+    // repeat.
+    kLeadership,
   };
 
-  // Returns the number for Release().
+  // Takes a hold, and returns the number to pass to Release().
   std::uint64_t Take(Kind kind = Kind::kReplica);
   void Release(std::uint64_t hold);
   bool IsHeld() const;
 
-  // For a caller that wants another leader, and repeats the call every few seconds. A leader continues taking requests, so
-  // only those count that ran at the first call, for up to kHoldMax.
+  // Returns whether a hand-over of the leadership should still wait. A caller that wants another
+  // leader repeats the call every few seconds. A leader continues taking requests, so only the
+  // holds that existed at the first call count, and for at most kHoldMax.
   bool DelayHandOver(std::chrono::nanoseconds now);
 
  private:

@@ -1,4 +1,5 @@
-// A replica's id says on which node it lives, so that messages find their way without a table.
+// A replica's id encodes the node that has the replica, so that messages can be routed without a
+// table.
 //
 //   bits 40 to 63   the node's id minus 1
 //   bits  0 to 39   1 for the first members of a group, and for a later one the LSN at which the
@@ -37,7 +38,7 @@ inline std::vector<NodeId> NodesOf(const std::vector<ReplicaId>& replicas) {
   return nodes;
 }
 
-// The nodes that have the other replicas.
+// Returns the nodes of all voters and learners, except `self`.
 inline std::vector<NodeId> NodesBut(NodeId self, const std::vector<ReplicaId>& voters,
                                     const std::vector<ReplicaId>& learners) {
   std::vector<NodeId> nodes = NodesOf(voters);

@@ -1,4 +1,4 @@
-// An open repository, and the options and reports of what a node does with one.
+// This header declares an open repository, and the options and reports of the operations on it.
 #pragma once
 
 #include <cstdint>
@@ -22,64 +22,76 @@ namespace quorate::cluster {
 
 class ReplicaHolds;
 
-// An open repository. Held while it is used: its partition is not closed under the holder's feet,
-// but when the repository is deleted or the node stops; then its calls fail with errors. Let go of
-// before the pools and the other things of NodeEnv end.
+// Repository is a handle to an open repository. While a caller holds it, the partition is closed
+// only if the repository is deleted or the node stops. Its calls then fail with errors. Release
+// every handle before the pools and the other members of NodeEnv are destroyed.
 class Repository {
  public:
   virtual ~Repository() = default;
-  // Follows renames. The reference keeps its value, and is valid as long as this object.
+  // Returns the current name, which follows renames. The returned reference keeps its value, and is
+  // valid as long as this object.
   virtual const std::string& name() const = 0;
   virtual PartitionId partition() const = 0;
   virtual RepositoryId id() const = 0;
   virtual git::ObjectFormat format() const = 0;
   virtual txn::TransactionManager& transactions() = 0;
   virtual objects::ObjectStore& objects() = 0;
-  // Blocks; reads directories.
+  // Describes the repository's files. It reads directories, and so blocks.
   virtual Result<StorageDescription> DescribeStorage() = 0;
-  // Joins packs. Blocks, for minutes with a large repository.
+  // Repacks the repository. Blocks, for minutes with a large repository.
   //   kUnavailable         retry later: the objects of an earlier opening are not synced yet
   //   kResourceExhausted   the disk has no space for a second copy
   //   kCancelled           `options.cancelled` or closing() was requested
   virtual Result<objects::RepackReport> Repack(RepackOptions options) = 0;
-  // Partition::PruneObjects().
+  // Runs Partition::PruneObjects().
   virtual Result<PruneReport> Prune(PruneOptions options) = 0;
-  // Removes the bytes of all objects that entries up to this one have removed, from packs, log and store. Blocks, until
-  // no `git` process can read them any more.
+  // Removes the bytes of all objects that entries up to `entry` have removed, from packs, log and
+  // store. Blocks, until no `git` process can read them any more.
   virtual Status EraseRemoved(Lsn entry, Erasure erasure) = 0;
-  // Replaces an LFS file that is missing or damaged here with that of a relative on this node, or of another replica.
-  // Blocks. kCorruption: none that answers has it intact. kResourceExhausted: the disk has no space for it.
+  // Replaces an LFS file that is missing or damaged here with the copy of a relative on this node,
+  // or of another replica. Blocks.
+  //   kCorruption         no replica that answers has the file intact
+  //   kResourceExhausted  the disk has no space for the file
   virtual Status RepairLfsFile(const Sha256Digest& id) = 0;
-  // After an upload has brought a lost LFS file back to this replica: the others hash their copies and repair them. Ok
-  // once a majority has the file intact, and then it no longer counts as lost. Blocks. kUnavailable: upload it again.
+  // Has the other replicas hash their copies of an LFS file and repair them. Call it after an
+  // upload has brought a lost file back to this replica. Returns Ok once a majority has the file
+  // intact, and the file then no longer counts as lost. After kUnavailable, the client should
+  // upload it again. Blocks.
   virtual Status SpreadLfsFile(const Sha256Digest& id) = 0;
-  // Requested when the repository is deleted or the node stops. Then its files may disappear.
+  // Returns a token whose stop is requested when the repository is deleted or the node stops. The
+  // repository's files may disappear from then on.
   virtual std::stop_token closing() const = 0;
   // A handle alone does not keep the replica from moving to another node. HoldReplica() does.
   virtual ReplicaHolds& holds() = 0;
 };
 
 struct CreateRepositoryOptions {
-  std::string name;  // "group/project", without ".git".
+  std::string name;  // The name has the form "group/project", without ".git".
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   std::string default_branch = "refs/heads/main";
   // See RepositoryManager::ReleaseUnchanged().
   bool removed_if_unchanged = false;
-  bool reuses_name = false;     // It may be a former name of another repository, which loses it.
-  bool takes_settings = false;  // The name may be reserved (access/reserved_names.h).
-  // kPermissionDenied if another repository has or had the name in other letter case.
+  // If true, the name may be a former name of another repository, which then loses it.
+  bool reuses_name = false;
+  // If true, the name may be a reserved one (access/reserved_names.h).
+  bool takes_settings = false;
+  // If true, the creation fails with kPermissionDenied if another repository has or had the name in
+  // other letter case.
   bool refuses_other_case = false;
-  // The nodes that get a replica, this one among them; none: the cluster chooses.
+  // The nodes that get a replica, including this one. If the list is empty, the cluster chooses
+  // them.
   std::vector<NodeId> members{};
-  // Of a fork, or kMetaPartition for RepositoryManager::CreateHidden(). Its creator finishes it, or gives it up (CatalogRecord::origin).
+  // The origin of a fork, or kMetaPartition for RepositoryManager::CreateHidden(). The creator of
+  // such a repository must finish it or give it up (CatalogRecord::origin).
   PartitionId origin{};
-  Lsn origin_at{};  // RepositoryIdentity::forked_at
+  Lsn origin_at{};  // See RepositoryIdentity::forked_at.
 };
 
-// What a fork takes over, and who makes it.
+// ForkOptions describes what a fork takes over from its origin, and which user makes it.
 struct ForkOptions {
   std::string from;
-  std::optional<PartitionId> meant{};  // kConflict if `from` leads to another repository by now.
+  // If this is set, the fork fails with kConflict if `from` names another partition by now.
+  std::optional<PartitionId> meant{};
   std::string to;
   std::string actor;
   // Stages the references of the fork, which has the objects of `origin` by then. An error ends
@@ -87,12 +99,13 @@ struct ForkOptions {
   std::function<Status(const txn::Snapshot& origin, const std::shared_ptr<Repository>& fork,
                        txn::Transaction& transaction)>
       stage_refs;
-  // Removes the objects that these references do not need, before any client finds the fork. kResourceExhausted: they
-  // are too many for one entry.
+  // If true, the objects that the staged references do not need are removed before any client finds
+  // the fork. The fork fails with kResourceExhausted if they are too many for one entry.
   bool removes_inherited_objects = false;
-  // No later step adds references that need objects of the origin. So a fork without references loses them all at once.
+  // True if no later step adds references that need objects of the origin. A fork without
+  // references then loses all those objects at once.
   bool is_complete = false;
-  // As in CreateRepositoryOptions.
+  // The next two members have the same meaning as in CreateRepositoryOptions.
   bool reuses_name = false;
   bool takes_settings = false;
   std::stop_token cancelled{};
@@ -106,26 +119,29 @@ struct PurgeReport {
 struct CheckOptions {
   std::stop_token cancelled{};
   std::function<void(std::string_view)> on_step = [](std::string_view) {};
-  bool lists_lost_lfs_files = false;  // That takes another walk through the history.
+  // Listing the lost LFS files takes another walk through the history.
+  bool lists_lost_lfs_files = false;
 };
 
 struct CheckedReplica {
   NodeId node;
   objects::FsckReport found{};
-  std::string not_checked{};  // Why.
-  bool replaced = false;      // By a copy, in which no damage was found.
+  std::string not_checked{};  // The reason why the replica was not checked, if it was not.
+  // True if the replica was replaced by a copy, in which no damage was found.
+  bool replaced = false;
 };
 
-// A pointer that a reference reaches, and whose LFS file the repository does not have.
+// LostLfsFile describes a pointer that a reference reaches, and whose LFS file the repository does
+// not have.
 struct LostLfsFile {
   Sha256Digest id;
   std::string path;
 };
 
 struct CheckReport {
-  std::vector<CheckedReplica> replicas{};  // That of this node first.
-  bool replace_here = false;               // The caller should call ReplicaChecks::GiveUp().
-  std::uint64_t lfs_files = 0;             // That each replica has hashed.
+  std::vector<CheckedReplica> replicas{};  // The replica of this node comes first.
+  bool replace_here = false;    // If true, the caller should call ReplicaChecks::GiveUp().
+  std::uint64_t lfs_files = 0;  // The number of LFS files that each replica has hashed.
   std::uint64_t lfs_files_lost = 0;
   std::vector<LostLfsFile> first_lost{};
 };
@@ -137,7 +153,8 @@ struct RepositoryDescription {
   RepositoryIdentity identity{};
 };
 
-// A repository whose group this node leads, and the newest entry that it has applied.
+// LedRepository names a repository whose group this node leads, and the newest entry that the node
+// has applied.
 struct LedRepository {
   std::string name;
   PartitionId partition;
@@ -146,7 +163,7 @@ struct LedRepository {
 
 using FindDone = Callback<Result<std::shared_ptr<Repository>>>;
 
-// What a deletion does if the repository's group has no majority.
+// WithoutMajority selects what a deletion does if the repository's group has no majority.
 enum class WithoutMajority : std::uint8_t {
   kRefuse,
   kDelete,  // Replicas that are cut off may continue accepting pushes, which are lost.
@@ -158,14 +175,15 @@ struct StoredRepository {
   RepositoryId id;
   txn::Snapshot snapshot;
   RepositoryIdentity identity{};
-  bool has_unapplied = false;  // Its log has later entries, which may be committed.
+  bool has_unapplied = false;  // True if the log has later entries, which may be committed.
 };
 
-// Which of the repositories that were closed a caller wants to hear of.
+// Closings selects which of the closed repositories are reported to a caller.
 enum class Closings : std::uint8_t { kLedHere, kAll };
 
-// A key that the creation of a repository writes into its partition: the time of the newest
-// webhook or script that existed then, in microseconds and big-endian. It orders the two without comparing clocks.
+// The creation of a repository writes this key into its partition. The value is the time of the
+// newest webhook or script that existed then, in microseconds and big-endian. It shows which
+// webhooks and scripts are older than the repository, without comparing clocks.
 inline constexpr std::string_view kAfterHooksKey = "created/after-hooks";
 
 }  // namespace quorate::cluster

@@ -1,4 +1,5 @@
-// What tells a repository from all others, whatever its name and its partition.
+// RepositoryIdentity distinguishes a repository from all others, whatever its name and its
+// partition.
 #pragma once
 
 #include <cstdint>
@@ -9,13 +10,16 @@
 
 namespace quorate::cluster {
 
-// Repositories that were created before cluster version 3 have none: all numbers are 0.
+// Repositories that were created before cluster version 3 have no identity, so all their numbers
+// are 0.
 struct RepositoryIdentity {
-  // A data directory that comes back from a snapshot hands out a partition number again, but not this one.
+  // A data directory that comes back from a snapshot hands out a partition id again, but not this
+  // random id.
   std::uint64_t random = 0;
-  PartitionId forked_from{};  // 0: it is not a fork.
+  PartitionId forked_from{};  // The id is 0 if the repository is not a fork.
   Lsn forked_at{};            // The last change of the origin that the fork has.
-  // Empty until the first rename. The archive knows a repository without a random id by this name.
+  // The repository's original name, which is empty until the first rename. The archive knows a
+  // repository without a random id by this name.
   std::string first_name{};
 
   std::string_view NameInSegments(std::string_view present) const {

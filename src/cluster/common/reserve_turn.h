@@ -13,7 +13,8 @@ class ReserveTurn {
  public:
   using Hold = std::shared_ptr<const void>;
 
-  // The turn lasts as long as the result, which may outlive this object. Null: another job has it.
+  // Takes the turn, or returns null if another job has it. The turn lasts as long as the result,
+  // which may outlive this object.
   Hold TryTake() const {
     if (taken_->exchange(true)) {
       return nullptr;

@@ -1,4 +1,5 @@
-// Tickets that the forwarding node makes itself, so that a request needs no call (docs/decisions/0051).
+// The forwarding node makes signed tickets itself, so that a request needs no call
+// (docs/decisions/0051).
 //
 // The serving node gives each other node a random key, over their peer connection. A signed ticket names the client and
 // the partition. Like an issued one (tickets.h) it is good for one request, and for Tickets::kLifetime. Keys are only in
@@ -20,7 +21,8 @@
 
 namespace quorate::cluster {
 
-// On the forwarding node, for one serving node. One caller at a time.
+// TicketSigner runs on the forwarding node, and signs the tickets for one serving node. It is for
+// one caller at a time.
 class TicketSigner {
  public:
   // The monotonic clock of the serving node is `ahead` of this node's.
@@ -37,20 +39,22 @@ class TicketSigner {
   std::chrono::nanoseconds last_{0};
 };
 
-// On the serving node. Safe from any thread.
+// SignedTickets runs on the serving node, where it grants keys and redeems tickets. Safe from any
+// thread.
 class SignedTickets {
  public:
-  // A ticket is refused once so many later ones of its signer have overtaken it.
+  // A ticket is refused once this many later tickets of its signer have overtaken it.
   static constexpr std::size_t kSpentMax = 4096;
 
-  // Returns the key of `signer`. That is `random` at the first call.
+  // Returns the key of `signer`. The first call for a signer makes `random` its key.
   std::string GrantKey(NodeId signer, std::string random);
 
   struct Redeemed {
     NodeId signer;
     ReferredClient client;
   };
-  // Succeeds once.
+  // Returns the signer and the client of a valid ticket, or nullopt. Each ticket can be redeemed
+  // once.
   std::optional<Redeemed> Redeem(std::string_view ticket, std::chrono::nanoseconds now);
 
  private:
@@ -58,7 +62,8 @@ class SignedTickets {
     bool Spend(std::chrono::nanoseconds time);
 
     std::string key;
-    std::set<std::chrono::nanoseconds> spent{};  // The newest tickets, by their times.
+    // The times of the newest tickets that were redeemed.
+    std::set<std::chrono::nanoseconds> spent{};
   };
 
   Mutex mutex_;

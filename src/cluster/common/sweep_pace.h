@@ -7,7 +7,8 @@ namespace quorate::cluster {
 
 class SweepPace {
  public:
-  // Once in each period, on one thread. A small table is due every time.
+  // Returns whether a table of `items` items is due for a sweep. Call it once in each period, on
+  // one thread. A small table is due every time.
   bool IsDue(std::size_t items) {
     if (++periods_ * kItemsPerPeriod < items) {
       return false;
@@ -19,7 +20,7 @@ class SweepPace {
  private:
   static constexpr std::size_t kItemsPerPeriod = 1000;
 
-  std::size_t periods_ = 0;  // Since the last sweep.
+  std::size_t periods_ = 0;  // The number of periods since the last sweep.
 };
 
 }  // namespace quorate::cluster

@@ -15,7 +15,7 @@ class TaskGroup {
   };
 
  public:
-  // Counts as work until it is destroyed.
+  // A Ticket counts as running work until it is destroyed.
   using Ticket = std::unique_ptr<TaskGroup, Leave>;
 
   Ticket Enter() {

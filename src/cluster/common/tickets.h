@@ -1,4 +1,4 @@
-// Tickets tell a node for whom another node passes a request on.
+// A ticket identifies the client on whose behalf another node forwards a request.
 //
 // The node that serves a repository issues one when another node asks for the repository
 // (cluster/repositories/replica_locator.h). That node sends it with the request. So a client cannot pose as another one.
@@ -22,10 +22,11 @@ namespace quorate::cluster {
 
 class Tickets {
  public:
-  // The other node connects at once.
+  // The lifetime is short, because the other node connects at once.
   static constexpr std::chrono::minutes kLifetime{1};
 
-  // `ticket` is random. Of more than a thousand that wait, the oldest are dropped.
+  // Stores the random `ticket` for `client`. If more than a thousand tickets wait, the oldest are
+  // dropped.
   void Issue(std::string ticket, ReferredClient client, std::chrono::nanoseconds now) {
     constexpr std::size_t kTicketsMax = 1000;
     const MutexLock lock(mutex_);
@@ -35,7 +36,8 @@ class Tickets {
     waiting_.push_back({.ticket = std::move(ticket), .client = std::move(client), .issued = now});
   }
 
-  // Returns the client, once.
+  // Returns the client of the ticket, or nullopt if the ticket is unknown or has expired. Each
+  // ticket can be redeemed once.
   std::optional<ReferredClient> Redeem(std::string_view ticket, std::chrono::nanoseconds now) {
     const MutexLock lock(mutex_);
     const auto found = std::ranges::find(waiting_, ticket, &Issued::ticket);

@@ -1,4 +1,5 @@
-// The features that need a cluster version (cluster/meta/cluster_version.h). Code names a feature, never a number.
+// This header lists the features that need a cluster version (cluster/meta/cluster_version.h). Code
+// names a feature, never a number.
 //
 // A released version is closed. A new feature gets a row with a version that is not released yet, which becomes the maximum
 // of peer::Versions. A row is deleted when the minimum of peer::Versions reaches its version.
@@ -17,7 +18,8 @@ inline constexpr std::uint32_t kVersionOfEventStarts = 7;  // A webhook starts a
 inline constexpr std::uint32_t kVersionOfSuspensions = 7;  // Suspended credentials; SSH keys that expire.
 // clang-format on
 
-// What `quorate cluster status` lists until the version has risen.
+// `quorate cluster status` lists each Protection as waiting until the cluster version has risen to
+// its `version`.
 struct Protection {
   std::uint32_t version;
   std::string_view what;

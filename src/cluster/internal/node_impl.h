@@ -1,5 +1,5 @@
-// What a Node consists of. node_disks.cc and node_opening.cc open it, node.cc keeps and closes it, and node_status.cc and
-// node_summary.cc describe it.
+// Node::Impl owns the parts of a Node. node_disks.cc and node_opening.cc open it, node.cc runs and
+// closes it, and node_status.cc and node_summary.cc describe it.
 #pragma once
 
 #include <atomic>
@@ -76,8 +76,8 @@ class Node::Impl {
   void Stop();
   void GiveUp() {
     repositories_->GiveUp();
-    give_up_
-        .request_stop();  // Creations, and requests for unknown names, wait for the meta partition.
+    // This ends the creations and the requests for unknown names that wait for the meta partition.
+    give_up_.request_stop();
   }
 
   NodeId id() const { return records_->identity()->node; }
@@ -139,11 +139,12 @@ class Node::Impl {
   Result<PartitionDescription> DescribeClosed(PartitionId id) const;
   NodeReport Report() const;
   std::vector<GroupReport> ReportGroups(const std::vector<PartitionId>& asked_for) const;
-  // Leaves out those that are deleted, or neither ready nor open.
+  // Describes the partitions in `ids`, except those that are deleted, or neither ready nor open.
   std::vector<PartitionDescription> DescribeEach(const std::vector<PartitionId>& ids) const;
   std::vector<NodeId> ListLivePeers() const;
   NodeReports GatherReports(const std::vector<NodeId>& peers) const;
-  // Between these two, the caller adds the partitions as this node knows them.
+  // Between BeginDescription() and FinishDescription(), the caller adds the partitions as this node
+  // knows them.
   ClusterDescription BeginDescription() const;
   Status FinishDescription(NodeReports& reports, ClusterDescription& cluster) const;
   Result<ClusterDescription> DescribeClusterWith(const std::vector<PartitionId>& ids) const;
@@ -168,12 +169,13 @@ class Node::Impl {
   NodeEvents events_{env_.clock};
   ArchiveLink archive_;
   ProcessProbe probe_;
-  TaskGroup lookups_;  // Of names. They may continue to ask the meta partition.
+  TaskGroup lookups_;  // The running lookups of names, which may still query the meta partition.
   PeriodicTasks local_tasks_{env_.TasksOn(env_.storage)};
-  PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};  // They commit to the meta partition.
+  // These tasks commit to the meta partition.
+  PeriodicTasks meta_tasks_{env_.TasksOn(env_.remote)};
   PeriodicTasks scanning_{env_.TasksOn(env_.storage)};
-  PeriodicTasks confirming_{env_.TasksOn(env_.remote)};  // May take hours.
-  PeriodicTasks sweeping_{env_.TasksOn(env_.remote)};    // Waits for repositories to open.
+  PeriodicTasks confirming_{env_.TasksOn(env_.remote)};  // These tasks may take hours.
+  PeriodicTasks sweeping_{env_.TasksOn(env_.remote)};  // These tasks wait for repositories to open.
 
   std::unique_ptr<DataDirectory> data_;
   ClockWatch clock_watch_{env_};
@@ -195,13 +197,13 @@ class Node::Impl {
       .is_deleted = [this](PartitionId id) { return catalog_->IsDeleted(id); },
       .open = [this](PartitionId id, FindDone done) { repositories_->Open(id, std::move(done)); }};
   std::shared_ptr<const NodeStores> stores_;
-  const kv::WriteNumbers* writes_ = nullptr;  // Of the store in stores_.
+  const kv::WriteNumbers* writes_ = nullptr;  // The write numbers of the store in stores_.
   std::unique_ptr<LocalRecords> records_;
   PartitionRegistry registry_;
   std::unique_ptr<LiveRecovery> recovery_;
-  std::unique_ptr<OtherNodes> others_;       // Null for a node that stands alone for ever.
-  std::unique_ptr<StaleReads> stale_reads_;  // Null without others_.
-  bool serves_stale_ = false;                // As NoteContacts() has logged it.
+  std::unique_ptr<OtherNodes> others_;  // The pointer is null for a node that always stands alone.
+  std::unique_ptr<StaleReads> stale_reads_;  // The pointer is null if others_ is null.
+  bool serves_stale_ = false;                // The state that NoteContacts() has logged last.
   std::stop_source give_up_;
   std::shared_ptr<Partition> meta_;
   std::unique_ptr<RunningTime> running_time_;
@@ -228,7 +230,7 @@ class Node::Impl {
                                 scrubber_->AddSuspect(records_->StoredAs(partition), why);
                               }};
 
-  // MakeParts() makes what callers get from Node.
+  // MakeParts() creates the following parts, which callers get from Node.
   std::unique_ptr<Metadata> metadata_;
   std::unique_ptr<Membership> membership_;
   std::unique_ptr<Maintenance> maintenance_;

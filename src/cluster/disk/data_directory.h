@@ -1,4 +1,4 @@
-// DataDirectory: DATA as files: its lock, its version, and what lies where.
+// DataDirectory locks a node's data directory, checks its version, and knows its layout:
 //
 //   LOCK                 flock()ed while a node runs; holds its process id
 //   VERSION              "quorate data N"; written last when a directory is bootstrapped
@@ -10,7 +10,7 @@
 // db/, partitions/ and each partitions/<id>/ may be a mount or a symbolic link, hence lie on
 // another file system.
 //
-// docs/formats/data_directory.md.
+// docs/formats/data_directory.md describes the files.
 #pragma once
 
 #include <cstdint>
@@ -26,11 +26,11 @@
 
 namespace quorate::cluster {
 
-// Whether a directory without VERSION may have this file: an unfinished start has left it, or the file system made it. Any
-// other file means that the path is wrong.
+// Returns whether a directory without VERSION may have a file of this name, because an unfinished
+// start has left it or the file system made it. Any other file means that the path is wrong.
 bool MayLieInANewDirectory(const std::string& name);
 
-// Safe from any thread. The lock is held as long as it lives.
+// The lock is held for as long as the DataDirectory lives. Safe from any thread.
 class DataDirectory {
  public:
   // Locks `path`, which is made if it does not exist, and checks its VERSION. Blocks.
@@ -39,12 +39,13 @@ class DataDirectory {
   //   kCorruption       VERSION is lost or cannot be read.
   static Result<std::unique_ptr<DataDirectory>> Open(std::string path, env::FileSystem& files);
 
-  // The same for a directory whose node is stopped, to look at it: makes nothing, changes nothing
-  // but the lock. kNotFound: there is no bootstrapped data directory.
+  // Opens the directory of a stopped node for inspection. It works like Open(), but creates nothing
+  // and changes nothing except the lock. Fails with kNotFound if there is no bootstrapped data
+  // directory.
   static Result<std::unique_ptr<DataDirectory>> OpenStopped(std::string path,
                                                             env::FileSystem& files);
 
-  // Like OpenStopped(), but a lost or damaged VERSION only leaves founded() false.
+  // Works like OpenStopped(), but a lost or damaged VERSION only leaves bootstrapped() false.
   static Result<std::unique_ptr<DataDirectory>> OpenForRepair(std::string path,
                                                               env::FileSystem& files);
 
@@ -55,40 +56,45 @@ class DataDirectory {
   std::string database() const { return path_ + "/db"; }
   std::string replaced_stores() const {
     return database() + "/set-aside";
-  }  // recovery/disk_repair.h
+  }  // See recovery/disk_repair.h.
   std::string partitions() const { return path_ + "/partitions"; }
   std::string views() const { return path_ + "/views"; }
-  // Both: cluster/recovery/damaged_log.h.
+  // cluster/recovery/damaged_log.h describes the next two paths.
   std::string lost_writes() const { return path_ + "/lost-writes"; }
   std::string damaged_store() const { return path_ + "/damaged-store"; }
-  std::string scrub() const { return path_ + "/scrub"; }  // pack_scanner.h
-  // `quorate restore` has made the directory, so its node is known to be the only one. Both block.
+  std::string scrub() const { return path_ + "/scrub"; }  // See pack_scanner.h.
+  // These two functions write and read the mark that `quorate restore` has made the directory. The
+  // node of such a directory is known to be the only one. Both block.
   static Status MarkRestored(const std::string& path, env::FileSystem& files);
   bool was_restored() const;
   std::string partition(StorageId id) const { return PartitionIn(path_, id); }
   static std::string PartitionIn(const std::string& path, StorageId id);
 
-  // The data directory, and the folders in it that may lie on other file systems, as far as they
-  // exist. A partition's folder may, too: it is looked at when the partition is opened. Blocks.
+  // Returns the data directory, and the existing folders in it that may lie on other file systems.
+  // A partition's folder may lie on another one too, but is checked only when the partition is
+  // opened. Blocks.
   Result<std::vector<std::string>> Places() const;
 
-  // VERSION is there: the directory was bootstrapped completely once.
+  // Returns whether VERSION exists, which means that the directory was once bootstrapped
+  // completely.
   bool bootstrapped() const { return bootstrapped_; }
   // Writes VERSION durably, with the number of the oldest cluster version that this release works at, unless it has a higher
   // one. Idempotent. Blocks. REQUIRES: the store has its first records and the node's identity.
   Status MarkBootstrapped();
-  // Raises VERSION for the formats that this cluster version allows (cluster_version.h). Any thread. Has no effect until
-  // bootstrapped(): VERSION says that the first start is complete.
+  // Raises VERSION for the formats that this cluster version allows (cluster_version.h). It has no
+  // effect until bootstrapped(), because VERSION records that the first start is complete. Safe
+  // from any thread.
   Status MarkClusterVersion(std::uint32_t version);
 
-  // Partitions that have a directory, ascending. Blocks.
+  // Returns the storage ids that have a directory, in ascending order. Blocks.
   Result<std::vector<StorageId>> PartitionDirectories() const;
   Status RemovePartition(StorageId id);
 
-  // Gives the folder of a replica that a recovery did not choose a name that no release takes for a partition. Each start
-  // repeats it. A folder that cannot be renamed, such as a mount, stays. Blocks. Before other threads use this object.
+  // Renames the folder of a replica that a recovery did not choose, so that no release mistakes it
+  // for a partition. Each start repeats the call. A folder that cannot be renamed, such as a mount,
+  // stays. Call it before other threads use this object. Blocks.
   void MoveUnchosen(StorageId storage_id);
-  // Where that folder is afterwards.
+  // Returns the path that the folder has after MoveUnchosen().
   std::string unchosen(StorageId storage_id) const;
 
  private:
@@ -103,10 +109,10 @@ class DataDirectory {
   const std::string path_;
   env::FileSystem& files_;
   const std::unique_ptr<env::FileLock> lock_;
-  Mutex mutex_;                  // Held while VERSION is written.
-  std::set<StorageId> unmoved_;  // By MoveUnchosen().
+  Mutex mutex_;                  // The mutex is held while VERSION is written.
+  std::set<StorageId> unmoved_;  // The folders that MoveUnchosen() could not rename.
   bool bootstrapped_ = false;
-  int version_ = 0;  // That of VERSION.
+  int version_ = 0;  // The number in the file VERSION.
 };
 
 }  // namespace quorate::cluster

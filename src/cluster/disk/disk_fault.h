@@ -19,13 +19,15 @@ struct DiskFault {
   Kind kind;
   std::string what;
 
-  // The process lacks a right or a resource, so the data may be intact.
+  // Returns true if the process lacks a permission or a resource, so that the data may be intact.
   bool IsOfProcess() const;
-  // kCorruption. `can_rejoin`: the other nodes have a majority without this one.
+  // Returns a kCorruption error that names the remedy. `can_rejoin` means that the other nodes have
+  // a majority without this one.
   Error Explain(const std::string& data, bool can_rejoin) const;
 };
 
-// For an error of opening the store. A lock and a full disk are no reasons to replace it.
+// Returns whether an error from opening the store is a fault of the store. A held lock and a full
+// disk are no reasons to replace the store.
 inline bool IsFaultOfStore(const Error& error) {
   return error.code() != Code::kAlreadyExists && error.code() != Code::kResourceExhausted;
 }

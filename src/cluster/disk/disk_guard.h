@@ -1,8 +1,8 @@
-// DiskGuard: whether there is space for another push.
+// DiskGuard decides whether the disks have space for another push.
 //
 // A push that was acknowledged is installed as files later. So pushes are refused while there is
-// still space for those under way, on every file system that holds the node's data: space for bytes,
-// and for new files, of which many file systems can only have so many.
+// still space for those under way, on every file system that holds the node's data. The guard
+// checks both free bytes and free inodes, because many file systems limit the number of files.
 #pragma once
 
 #include <atomic>
@@ -18,35 +18,38 @@
 namespace quorate::cluster {
 
 struct DiskGuardOptions {
-  env::FreeSpace reserve{.bytes = 0, .files = 0};  // What is kept free on each file system.
+  // The space that is kept free on each file system.
+  env::FreeSpace reserve{.bytes = 0, .files = 0};
   std::chrono::nanoseconds sample_age_max = std::chrono::milliseconds(200);
 };
 
 // Safe from any thread.
 class DiskGuard {
  public:
-  // All outlive it.
+  // The references outlive the DiskGuard.
   DiskGuard(DiskGuardOptions options, const Volumes& volumes, const env::Clock& clock,
             env::Metrics& metrics)
       : options_(options), volumes_(volumes), clock_(clock), metrics_(metrics) {}
 
-  // kResourceExhausted: "disk is almost full: ...". Ok again as soon as there is space again, or
-  // when the system does not know how much there is. One caller in a while asks the system; the
-  // others use its answer.
+  // Fails with kResourceExhausted ("disk is almost full: ...") if a file system has less than the
+  // reserve. It succeeds again as soon as there is space, and also if the system does not know how
+  // much there is. Now and then one caller takes a new sample from the system, and the other
+  // callers use that sample.
   Status Check() const;
 
-  // The same for work that frees space and first writes so many bytes. It may use half of the reserve. The other half
-  // is the last room of the log.
+  // Works like Check(), but for work that frees space and first writes `bytes` bytes. Such work may
+  // use half of the reserve. The other half is kept for the log.
   Status CheckInNeed(std::uint64_t bytes) const;
 
-  // Bytes that may be written before pushes are refused.
+  // Returns the number of bytes that may be written before pushes are refused.
   std::uint64_t Spare() const;
-  // As of the last sample, without a question to the system.
+  // Works like Spare(), but uses the last sample and makes no system call.
   std::uint64_t LastSpare() const;
-  // The same with half of the reserve.
+  // Works like LastSpare(), but keeps only half of the reserve free.
   std::uint64_t LastSpareInNeed() const;
 
-  // Asks the system for the file system with the fewest free bytes. Without limits if it describes none.
+  // Asks the system for the file system with the fewest free bytes. The result has no limits if the
+  // system describes no file system.
   env::FreeSpace FindFullest() const;
 
   // Asks the system, and updates the metrics.
@@ -62,8 +65,9 @@ class DiskGuard {
   env::Metrics& metrics_;
 
   static constexpr std::int64_t kNever = -1;
-  mutable std::atomic<std::int64_t> sampled_at_{kNever};  // Nanoseconds; claims the next sample.
-  // Of the fullest file system.
+  // The time of the last sample, in nanoseconds. The caller that updates it takes the next sample.
+  mutable std::atomic<std::int64_t> sampled_at_{kNever};
+  // The free bytes and files of the fullest file system.
   mutable std::atomic<std::uint64_t> bytes_{env::FreeSpace::kNoLimit};
   mutable std::atomic<std::uint64_t> files_{env::FreeSpace::kNoLimit};
 };

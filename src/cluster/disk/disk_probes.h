@@ -18,16 +18,16 @@ inline constexpr std::string_view kDiskProbeName = "PROBE";
 
 class DiskProbes {
  public:
-  // The threads that hung volumes can take from the pool.
+  // The largest number of threads that hung volumes can take from the pool.
   static constexpr int kRunningMax = 4;
 
-  // All outlive it. `files` does not report to `times`.
+  // All arguments outlive the DiskProbes. `files` must not report to `times`.
   DiskProbes(DiskTimes& times, env::FileSystem& files, env::StrandPool& pool)
       : times_(times), files_(files), pool_(pool) {}
 
-  // Starts a probe if one is due. On one strand; does not block.
+  // Starts a probe if one is due. Call it on one strand. Does not block.
   void Poll();
-  // After the last Poll(). Waits for the probes, and removes their files.
+  // Waits for the probes, and removes their files. Call it after the last Poll().
   void Stop();
 
  private:

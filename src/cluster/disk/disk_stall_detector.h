@@ -22,22 +22,25 @@ class DiskStallDetector {
  public:
   static constexpr std::chrono::milliseconds kPeriod = DiskTimes::kPeriod;
 
-  // `times` outlives it.
+  // `times` outlives the DiskStallDetector.
   explicit DiskStallDetector(DiskTimes& times) : times_(times) {}
 
-  // Once in each period, on one strand that never waits for a disk.
+  // Judges the volumes. Call it once in each period, on one strand that never waits for a disk.
   void Tick();
 
-  // Now, or within the last ten seconds.
+  // Returns whether a volume is slow now, or was slow within the last ten seconds.
   bool IsSlow() const;
-  // kUnavailable: clients should use another node. The message names the volume.
+  // Fails with kUnavailable if a volume does not answer, so that clients should use another node.
+  // The message names the volume.
   Status Check() const;
   bool Hangs() const;
-  // The typical recent sync of the slowest volume, or 0 if it is not known.
+  // Returns the typical time of a recent sync on the slowest volume, or 0 if it is not known.
   std::chrono::microseconds SyncTime() const;
-  // The same for the log alone, while it syncs many times a second.
+  // Returns the typical time of a recent sync of the log, or 0 unless the log syncs many times a
+  // second.
   std::chrono::microseconds BusyLogSyncTime() const;
-  // Such as "its volume DIR/db (log) does not answer". Empty unless IsSlow().
+  // Returns a text such as "its volume DIR/db (log) does not answer". The text is empty unless
+  // IsSlow().
   std::string Problem() const;
 
  private:
@@ -50,7 +53,7 @@ class DiskStallDetector {
   };
 
   DiskTimes& times_;
-  // By volume, the time until it counts as fast again. Only Tick() uses it.
+  // The time until each volume counts as fast again. Only Tick() uses it.
   std::map<std::string, std::chrono::milliseconds> slow_for_;
   mutable Mutex mutex_;
   Verdict verdict_ QUORATE_GUARDED_BY(mutex_);

@@ -27,8 +27,8 @@ enum class DiskWork : std::uint8_t {
   kSync,
   kStoreWrite,
   kStoreSync,
-  kSyncOfAll,  // Of a whole file system.
-  kProbe,      // disk_probes.h
+  kSyncOfAll,  // A whole file system is synced.
+  kProbe,      // DiskProbes writes its file (disk_probes.h).
 };
 
 class DiskTimes {
@@ -36,8 +36,8 @@ class DiskTimes {
   struct Open {
     DiskWork work;
     std::uint64_t bytes;
-    std::chrono::milliseconds since;  // In the time that Tick() counts.
-    bool queued = false;              // It has waited for another write of the store.
+    std::chrono::milliseconds since;  // The start of the operation, in the time that Tick() counts.
+    bool queued = false;  // True if the operation has waited for another write of the store.
 
     bool is_large() const;
     bool is_of_store() const;
@@ -46,7 +46,8 @@ class DiskTimes {
  public:
   static constexpr std::chrono::milliseconds kPeriod{100};
 
-  // One call to the disk, which lasts as long as this object. It ignores a path outside of the data directory.
+  // An Operation records one call to the disk, which lasts as long as this object. It ignores a
+  // path outside of the data directory.
   class Operation {
    public:
     Operation(DiskTimes& times, std::string_view path, DiskWork work, std::uint64_t bytes = 0);
@@ -55,7 +56,7 @@ class DiskTimes {
     Operation(const Operation&) = delete;
     Operation& operator=(const Operation&) = delete;
 
-    // Its time says nothing about the disk.
+    // Marks the operation as failed, so that its time does not count as a measure of the disk.
     void Failed() { failed_ = true; }
 
    private:
@@ -66,30 +67,33 @@ class DiskTimes {
     bool failed_ = false;
   };
 
-  // The ages leave out operations with much data, whose time has no bound.
+  // State describes one volume. The ages leave out operations with much data, whose time has no
+  // bound.
   struct State {
     std::string name;                           // The path below DATA, or "." for DATA itself.
     std::chrono::milliseconds oldest{0};        // The age of the oldest open operation.
-    std::chrono::milliseconds oldest_store{0};  // The same among the writes of the store.
+    std::chrono::milliseconds oldest_store{0};  // The age of the oldest open write of the store.
     std::chrono::milliseconds probe{0};         // The age of the open probe.
-    std::chrono::milliseconds silent{0};        // Since the last sync ended.
-    bool moves_much_data =
-        false;  // An operation is open for which a working disk may need so long.
+    std::chrono::milliseconds silent{0};        // The time since the last sync ended.
+    // True if an operation is open for which even a working disk may need this long.
+    bool moves_much_data = false;
     std::chrono::microseconds sync_time{0};  // The median of recent small syncs; 0 if unknown.
-    bool syncs_often = false;  // That median has many samples, which probes alone do not give.
+    // True if `sync_time` is based on many samples, which probes alone do not give.
+    bool syncs_often = false;
   };
 
-  // `clock` and `metrics` outlive it.
+  // `clock` and `metrics` outlive the DiskTimes.
   DiskTimes(std::string data, const env::Clock& clock, env::Metrics& metrics);
 
   const std::string& data() const { return data_; }
-  // `path` lies on another file system than the folder above it.
+  // Notes that `path` lies on another file system than the folder above it.
   void NoteMount(const std::string& path);
-  // Once in each period.
+  // Advances the ages, and returns the state of each volume. Call it once in each period.
   std::vector<State> Tick();
-  // The folder that has waited longest for a probe, if one is due. It is not due again before that probe has ended.
+  // Returns the folder that has waited longest for a probe, if one is due. The folder is not due
+  // again before that probe has ended.
   std::optional<std::string> TakeFolderToProbe();
-  // Whether an operation other than a probe is open, or has ended within `span`.
+  // Returns whether an operation other than a probe is open, or has ended within `span`.
   bool WasUsedWithin(std::chrono::nanoseconds span);
 
  private:
@@ -105,11 +109,11 @@ class DiskTimes {
     env::Gauge& wait;
     bool mounted = false;
     bool probing = false;
-    std::uint64_t written = 0;  // Bytes since its file system was synced.
+    std::uint64_t written = 0;  // The bytes written since the volume's file system was synced.
     std::chrono::milliseconds measured_at{0};
     std::chrono::milliseconds answered_at{0};
-    std::list<Open> open{};        // At most one for each thread.
-    std::deque<Sample> samples{};  // At most one for each tick.
+    std::list<Open> open{};        // Each thread has at most one open operation.
+    std::deque<Sample> samples{};  // Each tick adds at most one sample.
   };
 
   void Add(std::string path, const std::string& name) QUORATE_REQUIRES(mutex_);
@@ -127,7 +131,8 @@ class DiskTimes {
   Mutex mutex_;
   std::deque<Volume> volumes_ QUORATE_GUARDED_BY(mutex_);  // A folder precedes those inside it.
   std::chrono::milliseconds now_ QUORATE_GUARDED_BY(mutex_){0};
-  std::optional<std::chrono::nanoseconds> used_at_ QUORATE_GUARDED_BY(mutex_);  // By the clock.
+  // The time of the last use, by clock_ rather than in ticks.
+  std::optional<std::chrono::nanoseconds> used_at_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

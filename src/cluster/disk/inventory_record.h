@@ -18,18 +18,20 @@ namespace quorate::cluster {
 
 class InventoryRecord {
  public:
-  // Returns the inventory of the replica that has this state, and its files in `root`. Nothing: it has none, or a release
-  // that keeps no inventory has changed the replica since.
+  // Returns the inventory of the replica that has this state, and its files in `root`. Returns
+  // nullopt if the replica has no inventory, or if a release that keeps no inventory has changed
+  // the replica since.
   static Result<std::optional<objects::Inventory>> Load(const txn::Snapshot& state,
                                                         env::FileSystem& files,
                                                         const std::string& root);
-  // Compares without opening the replica. Returns whether it has a verified inventory. kCorruption: a file differs. If the
-  // replica is open, that may be the work of its housekeeping.
+  // Compares the inventory with the files, without opening the replica. Returns whether the replica
+  // has a verified inventory. Fails with kCorruption if a file differs. If the replica is open, its
+  // housekeeping may have caused the difference.
   static Result<bool> Compare(const txn::Snapshot& state, env::FileSystem& files,
                               const std::string& root);
   static void Erase(StorageId storage_id, kv::WriteBatch& batch);
 
-  // `store` outlives it.
+  // `store` outlives the InventoryRecord.
   InventoryRecord(kv::Store& store, StorageId storage_id)
       : store_(store), storage_id_(storage_id) {}
 

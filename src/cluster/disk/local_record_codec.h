@@ -1,4 +1,5 @@
-// The keys and encodings that the sources of LocalRecords share. docs/formats/data_directory.md.
+// This header has the keys and encodings that the source files of LocalRecords share
+// (docs/formats/data_directory.md).
 #pragma once
 
 #include <optional>
@@ -70,7 +71,8 @@ inline void AppendNodes(std::string& value, const std::vector<NodeId>& nodes) {
   }
 }
 
-// Takes them from the front of `bytes`. Nothing: it ends too early.
+// Removes a list of nodes from the front of `bytes`, and returns it. Returns nullopt if `bytes`
+// ends too early.
 inline std::optional<std::vector<NodeId>> TakeNodes(std::string_view& bytes) {
   if (bytes.size() < 8 || ReadBigEndian64(bytes) > bytes.size() / 8 - 1) {
     return std::nullopt;

@@ -11,7 +11,7 @@ namespace {
 using kv::Family;
 
 constexpr std::size_t kClusterBytes = 16;
-constexpr std::size_t kHeardBytes = 8 + 8 + 8;  // Of one node.
+constexpr std::size_t kHeardBytes = 8 + 8 + 8;  // The size of the record of one node.
 constexpr std::size_t kIdentityBytes = 1 + kClusterBytes + 8 + 8;
 
 Result<NodeIdentity> DecodeIdentity(std::string_view bytes) {

@@ -14,16 +14,17 @@
 namespace quorate::cluster {
 
 struct NameRecord {
-  // Nothing: `self` has stored none. That of an earlier id of the data directory does not count.
+  // Returns the record that `self` has stored, or nullopt if there is none. The record of an
+  // earlier id of the data directory does not count.
   static Result<std::optional<NameRecord>> Load(const kv::Store& store, const NodeIdentity& self);
-  // Not synced.
+  // Stores the record, without a sync.
   Status Save(kv::Store& store, const NodeIdentity& self) const;
 
   friend bool operator==(const NameRecord&, const NameRecord&) = default;
 
   std::string address{};
   NodeId newest{};                // The highest id in the catalog when the node last looked.
-  std::vector<NodeId> formers{};  // Ascending.
+  std::vector<NodeId> formers{};  // The ids from which the node may take over, in ascending order.
 };
 
 }  // namespace quorate::cluster

@@ -1,4 +1,4 @@
-// Measures the packs and LFS files of a replica on this node.
+// These functions measure the packs and LFS files of a replica on this node.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +12,7 @@ namespace quorate::cluster {
 
 struct ReplicaSize {
   std::uint64_t bytes = 0;
-  std::uint64_t shared = 0;  // The part in files that other repositories have too.
+  std::uint64_t shared = 0;  // The part of `bytes` in files that other repositories have too.
   bool has_packs = false;
 };
 
@@ -21,7 +21,8 @@ struct ReplicaSize {
 Result<ReplicaSize> MeasureReplica(env::FileSystem& files, const std::string& objects,
                                    const txn::Snapshot& state, bool may_share);
 
-// All files at or below `path`, without `has_packs`. Those that go meanwhile count as empty. Blocks.
+// Measures all files at or below `path`, and does not set `has_packs`. Files that are removed
+// meanwhile count as empty. Blocks.
 ReplicaSize MeasureFolder(env::FileSystem& files, const std::string& path);
 
 }  // namespace quorate::cluster

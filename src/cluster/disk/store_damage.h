@@ -15,7 +15,7 @@ namespace quorate::cluster {
 
 class StoreDamage {
  public:
-  // `clock` outlives it.
+  // `clock` outlives the StoreDamage.
   explicit StoreDamage(const env::Clock& clock) : clock_(clock) {}
 
   // Returns whether the damage is new.

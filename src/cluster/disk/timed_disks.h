@@ -1,4 +1,5 @@
-// Files and a store that report their writes and syncs to DiskTimes, and otherwise behave like those below them.
+// These wrappers of a file system and of a store report their writes and syncs to DiskTimes.
+// Otherwise they behave like the objects that they wrap.
 #pragma once
 
 #include <memory>

@@ -201,7 +201,7 @@ VolumeMarks::Finding VolumeMarks::CheckStoreIsNew(const MarkedStore& store) cons
                  : std::nullopt;
 }
 
-// Of the three volumes, it blames the one that the other two contradict.
+// Blames the one of the three volumes that the other two contradict.
 std::optional<DiskFault> VolumeMarks::FindForeign(const NodeIdentity& identity,
                                                   const MarkRecord& record) const {
   const bool root_differs = IsForeignMark(of_root_, identity, record);

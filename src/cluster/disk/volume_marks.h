@@ -2,7 +2,7 @@
 // the others, or another node's.
 //
 //   DATA/partitions/NODE        the node, and how far its store was durable
-//   DATA/NODE                   the same, for the case that both other volumes are lost
+//   DATA/NODE                   a second such mark, in case both other volumes are lost
 //   DATA/partitions/<id>/NODE   in each replica that lies on another file system
 //   a record in the store       which marks were durable
 //
@@ -28,7 +28,7 @@
 
 namespace quorate::cluster {
 
-// An open store whose records are loaded.
+// MarkedStore refers to an open store whose records are loaded.
 struct MarkedStore {
   const kv::Store& store;
   const kv::WriteNumbers& writes;
@@ -40,22 +40,27 @@ class VolumeMarks {
  public:
   using Finding = Result<std::optional<DiskFault>>;
 
-  // Reads the marks. Both outlive it.
+  // Reads the marks. Both arguments outlive the VolumeMarks.
   VolumeMarks(const DataDirectory& data, env::FileSystem& files);
 
-  // Call it before RocksDB may write: it deletes the tables that its manifest does not name.
+  // Checks the files of the store against the marks. Call it before RocksDB may write, because
+  // RocksDB deletes the tables that its manifest does not name.
   std::optional<DiskFault> CheckStoreFiles() const;
-  // Before the first Write(). Changes nothing. Returns the gravest fault.
+  // Compares the marks with the store, and returns the gravest fault. Changes nothing. Call it
+  // before the first Write().
   Finding Compare(const MarkedStore& store) const;
-  // The node whose store is lost. Nothing: there are no marks, or they disagree.
+  // Returns the node that the marks name, for use when its store is lost. Returns nullopt if there
+  // are no marks, or if they disagree.
   std::optional<NodeIdentity> owner() const;
-  // From now on the store does not count as older.
+  // Forgets how far the store was durable, so that the store no longer counts as older than the
+  // marks.
   void ForgetWrites();
 
-  // NodeMark::others. The setter returns whether they have changed.
+  // These two functions get and set NodeMark::others. The setter returns whether the addresses have
+  // changed.
   std::vector<std::string> others() const;
   bool SetOthers(std::vector<std::string> others);
-  // `path` is one of Volumes::MountPoints().
+  // Notes a further volume. `path` is one of Volumes::MountPoints().
   void NoteVolume(const std::string& path);
   // Brings the marks up to date. REQUIRES: Compare() has found no fault, or the fault was dealt with.
   Status Write(const MarkedStore& store);
@@ -73,12 +78,13 @@ class VolumeMarks {
 
   const DataDirectory& data_;
   env::FileSystem& files_;
-  // As the constructor found them.
+  // The marks of DATA and of DATA/partitions, as the constructor found them.
   const Result<NodeMark> of_root_;
   const Result<NodeMark> of_partitions_;
 
-  Mutex writing_;  // Held during Write(), and locked before mutex_.
-  std::optional<NodeMark> written_ QUORATE_GUARDED_BY(writing_);  // By this process.
+  Mutex writing_;  // This mutex is held during Write(), and is locked before mutex_.
+  // The last mark that this process has written.
+  std::optional<NodeMark> written_ QUORATE_GUARDED_BY(writing_);
   std::set<StorageId> mounts_ QUORATE_GUARDED_BY(writing_);
 
   mutable Mutex mutex_;

@@ -1,4 +1,4 @@
-// Volumes: the mounted file systems that hold a node's data.
+// Volumes tracks the mounted file systems that hold a node's data.
 //
 // An operator may mount a disk, or link to a folder on one, at DATA/db, at DATA/partitions or at
 // DATA/partitions/<id>. Each file system is held open from before the node writes to it, so that no
@@ -23,28 +23,29 @@ class DiskTimes;
 
 class Volumes {
  public:
-  // Both outlive it. `times`, unless null, learns of the mount points and the syncs.
+  // Both arguments outlive the Volumes. `times`, unless null, learns of the mount points and the
+  // syncs.
   explicit Volumes(env::Mounts& mounts, DiskTimes* times = nullptr)
       : mounts_(mounts), times_(times) {}
 
   Volumes(const Volumes&) = delete;
   Volumes& operator=(const Volumes&) = delete;
 
-  // From now on the file system that holds `path` is one of them.
+  // Adds the file system that holds `path` to the tracked volumes.
   Status Use(const std::string& path);
 
-  // Makes everything durable that was written to them so far. After an error the data may be lost:
-  // the system reports it once, and a later call may succeed without having written it.
+  // Makes everything durable that was written to the volumes so far. After an error the data may be
+  // lost: the system reports it once, and a later call may succeed without having written it.
   Status Sync();
 
   struct Left {
     std::string path;  // The first path that was used on this volume.
     env::FreeSpace space;
   };
-  // Volumes that the system cannot describe are left out. While one thread asks the system, others get the
-  // last answer, so that a hung volume holds only one.
+  // Returns the free space of each volume that the system can describe. While one thread asks the
+  // system, other threads get the last answer, so that a hung volume blocks only one thread.
   std::vector<Left> GetFreeSpace() const;
-  // The paths in use that lie on another file system than the nearest one above them.
+  // Returns the paths in use that lie on another file system than the nearest such path above them.
   std::vector<std::string> MountPoints() const;
 
  private:
@@ -58,8 +59,8 @@ class Volumes {
   env::Mounts& mounts_;
   DiskTimes* const times_;
   mutable Mutex mutex_;
-  std::map<std::string, std::uint64_t> mount_points_
-      QUORATE_GUARDED_BY(mutex_);  // With the ids of their volumes.
+  // This maps each mount point to the id of its volume.
+  std::map<std::string, std::uint64_t> mount_points_ QUORATE_GUARDED_BY(mutex_);
   std::vector<Used> used_ QUORATE_GUARDED_BY(mutex_);
   mutable int asking_ QUORATE_GUARDED_BY(mutex_) = 0;
   mutable std::vector<Left> last_left_ QUORATE_GUARDED_BY(mutex_);

@@ -16,7 +16,7 @@ namespace quorate::cluster::internal {
 
 class AcceptedLinks final : public peer::Links {
  public:
-  // `check` and `pace` outlive it.
+  // `check` and `pace` outlive the AcceptedLinks.
   AcceptedLinks(std::unique_ptr<peer::Links> links, const RollbackDetector& check,
                 const txn::Pace& pace)
       : links_(std::move(links)), check_(check), pace_(pace) {}

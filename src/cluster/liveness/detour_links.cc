@@ -12,7 +12,7 @@ namespace quorate::cluster {
 namespace {
 
 constexpr int kTicksPerDetourProbe = 3;
-// Of probes and messages. A lost connection ends them earlier.
+// The timeout of probes and messages on a detour. A lost connection ends them earlier.
 constexpr std::chrono::seconds kDetourTimeout(10);
 
 }  // namespace

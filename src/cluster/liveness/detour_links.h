@@ -29,7 +29,8 @@ namespace quorate::cluster {
 
 class DetourLinks final : public peer::Links {
  public:
-  // `handlers` get what arrives on a detour, and hear when a detour is found or lost. The references outlive it.
+  // `handlers` get the messages and calls that arrive on a detour, and are notified when a detour
+  // is found or lost. The references outlive the DetourLinks.
   DetourLinks(std::unique_ptr<peer::Links> direct, peer::Handlers handlers, const env::Clock& clock,
               env::Logger& logger)
       : handlers_(std::move(handlers)),
@@ -38,7 +39,8 @@ class DetourLinks final : public peer::Links {
         direct_(std::move(direct)) {}
   ~DetourLinks() override { Stop(); }
 
-  // Every tenth of a second. REQUIRES: SetIdentity() has named this node.
+  // Looks for cut links, and probes their detours. Call it every tenth of a second. REQUIRES:
+  // SetIdentity() has named this node.
   void Tick();
   // Answers the call kDetour of `sender`.
   void OnDetour(NodeId sender, std::string request, Callback<Result<std::string>> answer);
@@ -64,11 +66,11 @@ class DetourLinks final : public peer::Links {
 
  private:
   struct CutLink {
-    NodeId via;  // 0: no detour is known.
+    NodeId via;  // The third node, or 0 if no detour is known.
     int idle_ticks = 0;
     std::size_t failed_probes = 0;
     bool is_probing = false;
-    std::optional<std::chrono::nanoseconds> last_passed;  // Of the probes.
+    std::optional<std::chrono::nanoseconds> last_passed;  // The time at which a probe last passed.
   };
 
   NodeId Via(NodeId to) const;
@@ -83,7 +85,7 @@ class DetourLinks final : public peer::Links {
   std::atomic<NodeId> self_{NodeId{}};
   std::atomic<std::uint64_t> taken_{0};
   std::atomic<bool> stopped_{false};
-  std::atomic<bool> any_cut_{false};  // cut_ is not empty.
+  std::atomic<bool> any_cut_{false};  // True if cut_ is not empty.
   mutable Mutex mutex_;
   std::map<NodeId, CutLink> cut_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -65,7 +65,7 @@ std::optional<std::string> ApplyRule(const HandicapRule& rule, const HealthRepor
   const std::chrono::microseconds usual = times[(times.size() - 1) / 2];
   // Hysteresis: a handicap ends only at half the threshold, so that a node near the threshold does not flap.
   const int scale = since == rule.rounds ? 2 : 1;
-  // Of two nodes, every commit needs both.
+  // With two nodes, every commit needs both.
   const bool holds = times.size() > 2 && scale * own > rule.factor * usual + rule.excess;
   const int step = since > 0 && rule.urgent && own - usual > *rule.urgent ? 2 : 1;
   since = holds ? std::min(since + step, rule.rounds) : 0;

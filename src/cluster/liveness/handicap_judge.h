@@ -7,7 +7,7 @@
 // If all nodes are equally slow or far, none has a handicap. A handicap begins only after several rounds, and the node
 // is "recovering" for a while after its end.
 //
-// Pure. One thread at a time.
+// The class does no I/O, and is for one thread at a time.
 #pragma once
 
 #include <vector>
@@ -19,16 +19,16 @@ namespace quorate::cluster {
 
 class HandicapJudge {
  public:
-  // Every second, with the current reports.
+  // Updates the handicaps from the current reports. Call it every second.
   void Judge(NodeId self, const HealthReport& here, const std::vector<HealthReport>& others);
 
   const std::vector<Handicap>& handicaps() const { return handicaps_; }
-  // HealthReport::all_slow
+  // Returns the value for HealthReport::all_slow.
   bool all_slow() const { return all_slow_for_ > 0; }
 
  private:
   std::vector<Handicap> handicaps_;
-  // In rounds.
+  // The following durations are counted in rounds.
   int slow_since_ = 0;
   int slow_log_since_ = 0;
   int far_since_ = 0;

@@ -11,32 +11,35 @@
 
 namespace quorate::cluster {
 
-// How well a node would lead, the best first.
+// Fitness ranks how well a node would lead. The best value comes first.
 enum class Fitness : std::uint8_t {
   kFit,
-  kOutside,      // It is sound, but in none of the zones that should lead.
-  kUnproven,     // It had a handicap or was away a short while ago.
-  kHandicapped,  // It is slow, far or flapping.
+  kOutside,      // The node is sound, but in none of the zones that should lead.
+  kUnproven,     // The node had a handicap or was away a short while ago.
+  kHandicapped,  // The node is slow, far or flapping.
   kUnfit,        // HealthReport::MayLead() is false.
 };
 
-// Where a node takes forwarded requests, as HOST:PORT. Empty: nowhere.
+// ClientPorts has the addresses at which a node takes forwarded requests, as HOST:PORT. An address
+// is empty if the node has no such port.
 struct ClientPorts {
   std::string http{};
   std::string grpc{};
 };
 
 struct HealthReport {
-  std::int64_t wall = 0;   // The node's clock in microseconds since 1970.
-  std::int64_t ahead = 0;  // By so many microseconds it differs from most others.
-  bool slow_log = false;   // DiskStallDetector::IsSlow()
+  std::int64_t wall = 0;  // The node's clock in microseconds since 1970.
+  // The number of microseconds by which the node's clock is ahead of most others.
+  std::int64_t ahead = 0;
+  bool slow_log = false;  // The result of DiskStallDetector::IsSlow().
   bool full_disk = false;
-  std::uint64_t run = 0;   // Changes when the node restarts.
-  bool hung_disk = false;  // DiskStallDetector::Check() fails.
-  bool all_slow = false;   // No other node has a fast disk, so `slow_log` is no fault of this one.
-  std::chrono::microseconds log_sync_time{0};  // 0 unless the log is busy.
+  std::uint64_t run = 0;   // This value changes when the node restarts.
+  bool hung_disk = false;  // True if DiskStallDetector::Check() fails.
+  // True if no other node has a fast disk, so that `slow_log` is no fault of this one.
+  bool all_slow = false;
+  std::chrono::microseconds log_sync_time{0};  // The time is 0 unless the log is busy.
   std::string disk_problem{};
-  std::chrono::microseconds sync_time{0};  // 0 if unknown.
+  std::chrono::microseconds sync_time{0};  // The time is 0 if it is unknown.
   ClientPorts ports{};
   std::vector<Handicap> handicaps{};
   std::vector<LinkDescription> links{};
@@ -50,7 +53,7 @@ struct HealthReport {
   Conditions Problems() const;
 };
 
-// The answer to the call kReportHealth.
+// These two functions encode and decode the answer to the call kReportHealth.
 std::string EncodeHealth(const HealthReport& report);
 std::optional<HealthReport> DecodeHealth(const std::string& bytes);
 

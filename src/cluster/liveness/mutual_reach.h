@@ -17,17 +17,18 @@
 
 namespace quorate::cluster {
 
-// Whether the node of `report` has lately had an answer from `node`, without a detour.
+// Returns whether the node of `report` has lately had an answer from `node`, without a detour.
 bool ReportsLinkTo(const HealthReport& report, NodeId node);
 
 class MutualReach {
  public:
-  // A call has arrived on a connection of that node.
+  // Notes that a call has arrived on a connection from the node `from`.
   void NoteCall(NodeId from);
   bool HasAnyCaller() const;
 
-  // Returns the working nodes among `peers`. kUnavailable names one that has not called since this process began, or does
-  // not answer. While it `is_patient`, it also waits for nodes that may only be starting.
+  // Returns the working nodes among `peers`. Fails with kUnavailable, and names the node, if one
+  // has not called since this process began or does not answer. If `is_patient` is true, it also
+  // fails for nodes that may only be starting.
   Result<std::vector<NodeId>> ListWorking(const std::vector<peer::PeerState>& peers,
                                           const PeerTable& table, bool is_patient) const;
 

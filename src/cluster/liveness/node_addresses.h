@@ -28,16 +28,18 @@ namespace quorate::cluster {
 
 class NodeAddresses {
  public:
-  // `links` stop before it is destroyed. `logger` outlives it.
+  // `links` must stop before the NodeAddresses is destroyed. `logger` outlives it.
   NodeAddresses(NodeId self, std::vector<std::string> join, peer::Links& links,
                 env::Logger& logger);
 
-  // The meta partition has this address. Empty: the node was removed, which is final.
+  // Notes the address that the meta partition lists for `node`. An empty address means that the
+  // node was removed, which is final.
   void Listed(NodeId node, const std::string& address);
-  // The node itself, or one that reaches it, has named this address.
+  // Notes an address that was reported by `node` itself, or by a node that reaches it.
   void Heard(NodeId node, const std::string& address);
 
-  // Every second. While a node is missing, asks the next of the others and of the `join` addresses.
+  // While a node is missing, asks the next of the other nodes and of the `join` addresses. Call it
+  // every second.
   void Search();
   // Asks all `join` addresses, and returns the errors. Blocks for two seconds at most.
   std::vector<Error> AskJoinAddresses();
@@ -54,7 +56,7 @@ class NodeAddresses {
   peer::Links& links_;
   env::Logger& logger_;
 
-  Mutex mutex_;  // Guards what follows, and is held while an address is set.
+  Mutex mutex_;  // The mutex guards the members below, and is held while an address is set.
   std::map<NodeId, std::string> listed_ QUORATE_GUARDED_BY(mutex_);
   std::size_t searches_ QUORATE_GUARDED_BY(mutex_) = 0;
 };

@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::chrono::seconds kCapacityTimeout(10);
 constexpr std::uint64_t kPlenty = 10;
-constexpr double kWeightMin = 1e-6;          // Of a node on which it fits.
+constexpr double kWeightMin = 1e-6;  // The least weight of a node on which the replica fits.
 constexpr std::uint64_t kHeldMin = 1 << 30;  // A cluster with less is as good as empty.
 
 }  // namespace

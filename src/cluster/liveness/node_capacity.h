@@ -23,31 +23,36 @@
 namespace quorate::cluster {
 
 struct NodeSpace {
-  std::uint64_t held = 0;  // The objects of its large replicas.
-  std::optional<std::uint64_t>
-      spare{};  // What can be written before it refuses pushes; nothing if unknown.
+  std::uint64_t held = 0;  // The size of the objects of the node's large replicas.
+  // The number of bytes that can be written before the node refuses pushes, or nullopt if it is
+  // unknown.
+  std::optional<std::uint64_t> spare{};
 
   friend bool operator==(const NodeSpace&, const NodeSpace&) = default;
 };
 using NodeSpaceMap = std::map<NodeId, NodeSpace>;
 
-// How many of the new replicas a node should get, compared with others. A node that is not listed has 1. With 0
-// it has no space: a group that exists goes without rather than there, and a new one takes it last.
+// Weights has the share of the new replicas that each node should get, compared with others. A node
+// that is not listed has the weight 1. The weight 0 means that the node has no space: an existing
+// group places no replica there, and a new group chooses it last.
 using Weights = std::map<NodeId, double>;
 
-// As much space as makes no difference: ten times what a node has on average. So the size of disks counts
-// only once they are filled to some extent.
+// Returns the amount of free space beyond which more space makes no difference: ten times what a
+// node holds on average. So the size of disks counts only once they are filled to some extent.
 std::uint64_t PlentyOfSpace(const NodeSpaceMap& rooms);
 
-// For a new replica of so many bytes: the more space a node has, the more of them it gets. Not simply the node with
-// the most, because all groups of a lost node choose at the same time. 0: it does not fit there.
-// The relatives of the replica on a node may have some of its bytes `present`. That node is preferred by what it saves.
+// Weighs the nodes for a new replica of `bytes` bytes. A node with more space gets a higher weight,
+// and a node on which the replica does not fit gets 0. Choosing simply the node with the most space
+// would overload it, because all groups of a lost node choose at the same time.
+//
+// The relatives of the replica on a node may have some of its bytes `present` already. Such a node
+// is preferred according to the bytes that it saves.
 Weights WeighRooms(const NodeSpaceMap& rooms, std::uint64_t bytes,
                    const std::map<NodeId, std::uint64_t>& present = {});
 
 class NodeCapacity {
  public:
-  // All outlive it.
+  // All dependencies outlive the NodeCapacity.
   struct Deps {
     const DiskGuard& guard;
     const LocalRecords& records;
@@ -59,11 +64,12 @@ class NodeCapacity {
   NodeCapacity(const NodeCapacity&) = delete;
   NodeCapacity& operator=(const NodeCapacity&) = delete;
 
-  // Every few seconds.
+  // Asks the other nodes for their space, without waiting. Call it every few seconds.
   void AskOthers() { static_cast<void>(SendQuestions()); }
-  // The same, and waits for the answers.
+  // Asks the other nodes for their space, and waits for the answers.
   void Refresh();
-  // A copy may link so many bytes of a former replica, so they count as space. Each copy checks what it really needs.
+  // Sets the number of bytes of former replicas that a copy may hard-link, and that therefore count
+  // as free space. Each copy checks what it really needs.
   void SetReusable(std::uint64_t bytes) { reusable_ = bytes; }
   // Answers the call kFreeSpace.
   std::string Answer() const { return EncodeFields(Here()); }
@@ -85,7 +91,8 @@ class NodeCapacity {
 
   const Deps deps_;
   std::atomic<std::uint64_t> reusable_ = 0;
-  const std::shared_ptr<Heard> heard_ = std::make_shared<Heard>();  // Shared with late answers.
+  // The callbacks of calls share this state, because an answer may arrive late.
+  const std::shared_ptr<Heard> heard_ = std::make_shared<Heard>();
 };
 
 }  // namespace quorate::cluster

@@ -18,7 +18,7 @@ constexpr std::chrono::seconds kHealthTimeout(10);
 }  // namespace
 
 microseconds AheadOfMost(std::vector<microseconds> ahead_of_others) {
-  ahead_of_others.emplace_back(0);  // Of itself.
+  ahead_of_others.emplace_back(0);  // This node's clock does not differ from itself.
   std::ranges::sort(ahead_of_others);
   const std::size_t size = ahead_of_others.size();
   const microseconds low = ahead_of_others[(size - 1) / 2];

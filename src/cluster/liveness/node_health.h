@@ -29,13 +29,13 @@
 
 namespace quorate::cluster {
 
-// By how much this node's clock is ahead of most, given by how much it is ahead of each other node. 0 if as
-// many agree with it as do not.
+// Returns by how much this node's clock is ahead of most nodes, given by how much it is ahead of
+// each other node. Returns 0 if as many nodes agree with it as do not.
 std::chrono::microseconds AheadOfMost(std::vector<std::chrono::microseconds> ahead_of_others);
 
 class NodeHealth {
  public:
-  // All references outlive it. `links` stop before it is destroyed.
+  // All references outlive the NodeHealth. `links` must stop before it is destroyed.
   struct Deps {
     const env::Clock& clock;
     const DiskStallDetector& log;
@@ -43,7 +43,7 @@ class NodeHealth {
     peer::Links& links;
     NodeId self{};
     ProbePort probe_port{};
-    std::optional<bool> in_leader_zone{};  // Nothing: no zone is preferred.
+    std::optional<bool> in_leader_zone{};  // The value is nullopt if no zone is preferred.
     bool read_replica = false;
   };
 
@@ -52,22 +52,24 @@ class NodeHealth {
   NodeHealth(const NodeHealth&) = delete;
   NodeHealth& operator=(const NodeHealth&) = delete;
 
-  // Every tenth of a second.
+  // Checks this node's disks. Call it every tenth of a second.
   void Poll();
-  // Every second.
+  // Asks the other nodes for their reports. Call it every second.
   void AskOthers();
-  // The other nodes check these from now on.
+  // Sets the ports that the other nodes check from now on.
   void SetPorts(ClientPorts ports);
 
   const PeerTable& table() const { return *table_; }
   HealthReport Here() const;
-  // As it was heard lately. A node that was not heard of has no problems.
+  // Returns the recent report of `node`. A node without a recent report counts as having no
+  // problems.
   HealthReport Of(NodeId node) const;
-  // For how long a disk has been full without a pause. Nothing: it has space.
+  // The next two functions return for how long a disk of this node, or of `node`, has been full
+  // without a pause. They return nullopt if the disks have space.
   std::optional<std::chrono::nanoseconds> FullHere() const;
   std::optional<std::chrono::nanoseconds> FullAt(NodeId node) const;
   bool IsAnyOtherFull() const;
-  // Other nodes that have said lately that their log is not slow.
+  // Counts the other nodes that have lately reported that their log is not slow.
   std::size_t CountOthersWithFastLogs() const;
 
   // Answers the calls of other nodes from now on.
@@ -79,12 +81,12 @@ class NodeHealth {
 
   const Deps deps_;
   const std::uint64_t run_;
-  // Shared with probes, which may be late.
+  // The callbacks of probes share the table, because they may run late.
   const std::shared_ptr<PeerTable> table_ = std::make_shared<PeerTable>();
   std::atomic<bool> full_disk_{false};
   std::atomic<std::chrono::nanoseconds> full_since_{};
 
-  mutable Mutex mutex_;  // Guards what follows.
+  mutable Mutex mutex_;  // The mutex guards the members below.
   HandicapJudge judge_ QUORATE_GUARDED_BY(mutex_);
   ClientPorts ports_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -24,11 +24,12 @@
 
 namespace quorate::cluster {
 
-// A lower one is the better choice for a forwarded request. Nodes that differ little have the same.
+// ForwardingRank orders the nodes for a forwarded request. A lower rank is the better choice. Nodes
+// that differ little have the same rank.
 struct ForwardingRank {
   enum class Risk : std::uint8_t { kNone, kMayFail, kFails };
   Risk risk = Risk::kNone;
-  int delay = 0;  // Grows by one when the round trip and the sync time double.
+  int delay = 0;  // The delay grows by one when the round trip and the sync time double.
 
   friend auto operator<=>(const ForwardingRank&, const ForwardingRank&) = default;
 };
@@ -37,10 +38,11 @@ class PeerTable {
  public:
   struct Answer {
     HealthReport report{};
-    std::chrono::nanoseconds asked_at{0};  // By the monotonic clock.
+    std::chrono::nanoseconds asked_at{0};  // The time of the question, by the monotonic clock.
     std::chrono::microseconds round_trip{0};
-    std::chrono::microseconds ahead{0};  // This node's clock, of that node's.
-    // Otherwise it came through a third node, and the link still counts as lost.
+    // The amount by which this node's clock is ahead of the other node's.
+    std::chrono::microseconds ahead{0};
+    // False if the answer came through a third node. The link then still counts as lost.
     bool direct = true;
   };
   struct Probe {
@@ -50,23 +52,25 @@ class PeerTable {
     std::chrono::milliseconds timeout{0};
   };
 
-  // Every second. Forgets the nodes that are not among `peers`.
+  // Begins a round, and forgets the nodes that are not among `peers`. Call it every second.
   void BeginRound(const std::vector<peer::PeerState>& peers);
   void NoteAnswer(NodeId node, Answer answer);
-  // The probes of ports that are due. The caller ends each with NoteProbe().
+  // Returns the probes of ports that are due. The caller ends each with NoteProbe().
   std::vector<Probe> BeginProbes();
   void NoteProbe(const Probe& probe, bool answered);
 
-  // These see only nodes that have answered lately. The lists leave out read replicas, which are no measure for a voter.
+  // The next five functions consider only nodes that have answered lately. The lists leave out read
+  // replicas, because a voter should not be compared with them.
   std::vector<HealthReport> ListReports() const;
   std::vector<std::chrono::microseconds> ListClockDifferences() const;
   std::optional<HealthReport> FindReport(NodeId node) const;
   std::optional<std::chrono::nanoseconds> FullSince(NodeId node) const;
   bool IsAnyFull() const;
 
-  // Of every node that has ever answered.
+  // Describes the link to every node that has ever answered.
   std::vector<LinkDescription> ListLinks() const;
-  // As the node reports it, but kUnproven at best until it has answered steadily for a while.
+  // Returns the fitness that the node reports, but kUnproven at best until it has answered steadily
+  // for a while.
   Fitness FitnessOf(NodeId node) const;
   ForwardingRank RankOf(NodeId node) const;
 
@@ -76,23 +80,24 @@ class PeerTable {
   struct Port {
     std::string address;
     std::optional<bool> reachable;
-    int failures = 0;  // In a row.
+    int failures = 0;  // The number of consecutive failed probes.
     Round due = 0;
     bool probing = false;
   };
   struct Row {
     Answer last;
     Round answered = 0;
-    std::uint64_t run = 0;                   // Of the last direct answer.
-    std::chrono::nanoseconds full_since{0};  // Only if the report says that it is.
+    std::uint64_t run = 0;  // The HealthReport::run of the last direct answer.
+    // The time is valid only if the report has `full_disk`.
+    std::chrono::nanoseconds full_since{0};
     std::deque<std::chrono::microseconds> round_trips;
-    bool lost = false;       // Until the next direct answer.
-    bool own_fault = false;  // This node has lost all others at the same time.
+    bool lost = false;       // True from a loss of contact until the next direct answer.
+    bool own_fault = false;  // True if this node has lost all others at the same time.
     Round returned = 0;
-    Round proven = 0;          // From then on it counts as steady.
-    std::deque<Round> losses;  // When they ended.
+    Round proven = 0;          // The node counts as steady from this round on.
+    std::deque<Round> losses;  // The rounds in which the recent losses of contact ended.
     bool probes_loopback = true;
-    std::array<Port, 2> ports;  // HTTP and gRPC.
+    std::array<Port, 2> ports;  // The ports for HTTP and for gRPC.
   };
 
   void NoteReturn(Row& row, std::uint64_t run) const QUORATE_REQUIRES(mutex_);
@@ -100,9 +105,10 @@ class PeerTable {
   bool Flaps(const Row& row) const QUORATE_REQUIRES(mutex_);
   const Row* FindFresh(NodeId node) const QUORATE_REQUIRES(mutex_);
 
-  mutable Mutex mutex_;  // Guards what follows.
+  mutable Mutex mutex_;  // The mutex guards the members below.
   Round round_ QUORATE_GUARDED_BY(mutex_) = 0;
-  std::map<NodeId, Row> rows_ QUORATE_GUARDED_BY(mutex_);  // From a node's first answer on.
+  // A node has a row from its first answer on.
+  std::map<NodeId, Row> rows_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

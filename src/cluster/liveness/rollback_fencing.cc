@@ -57,7 +57,7 @@ bool RollbackFencing::Stands(NodeId reporter, bool serves) {
   if (answer && *answer == kVotesAnswer) {
     return true;
   }
-  // A node that is overruled ends before it answers.
+  // A learner that is fenced ends its process before it answers.
   NoteRefused(reporter);
   deps_.rollback.Weighed(reporter, answer ? std::optional(others) : std::nullopt);
   return false;
@@ -85,12 +85,13 @@ Result<std::string> RollbackFencing::Answer(const std::string& request) {
   const std::vector<NodeId> voters = QUORATE_TRY(ReadCatalogVoters());
   std::vector<NodeId> silent = voters;
   std::erase_if(silent, [&](NodeId node) { return std::ranges::count(*accepting, node) > 0; });
-  // A voter that runs will object too, or accept the caller. Then that asks again.
+  // A running voter will report the rollback too, or accept the caller. The caller then asks again.
   if (2 * silent.size() >= voters.size() ||
       std::ranges::any_of(silent, [this](NodeId node) { return deps_.links.Reaches(node); })) {
     return std::string(kLearnsAnswer);
   }
-  // The voters write their way past what this node has heard, so it would not object at a later start.
+  // The voters' writes will pass the numbers that this node has heard, so it would not report the
+  // rollback at a later start.
   QUORATE_TRY(deps_.records.SaveFencedLearner());
   deps_.options.on_fatal(ExplainFencedLearner(self()));
   return std::string(kLearnsAnswer);

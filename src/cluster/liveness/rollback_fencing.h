@@ -1,13 +1,15 @@
-// RollbackFencing decides who gives way when another node knows that this one had written more than its disk has
-// (RollbackDetector).
+// RollbackFencing decides which node gives way after a rollback report, in which another node
+// reports that this one had written more than its disk has (RollbackDetector).
 //
-//   the other node votes in some group   this node has forgotten promises to it, and joins its cluster anew
-//   it only learns                       this node refuses it, and continues if the voters accept it. Once most of them
-//                                        have, the learner is overruled: it stops, and keeps its data for a recovery
+// If the other node votes in some group, this node has forgotten promises to it, and joins its
+// cluster anew. If the other node is only a learner, this node refuses it, and continues if the
+// voters accept this node. Once most of them have, the learner is fenced: it stops, and keeps its
+// data for a recovery.
 //
-// No other voter can contradict a sole voter. So that one gives way to a learner too, unless it serves already.
+// No other voter can contradict a sole voter. So a sole voter gives way to a learner too, unless it
+// serves already.
 //
-// Safe from any thread. Everything blocks on the disk, and Stands() on the other node.
+// Safe from any thread. All calls block on the disk, and Stands() also blocks on the other node.
 #pragma once
 
 #include <set>
@@ -26,12 +28,12 @@
 
 namespace quorate::cluster {
 
-// Why an overruled node does not start, and what to do.
+// Returns the error that explains why a fenced learner does not start, and what to do.
 Error ExplainFencedLearner(NodeId node);
 
 class RollbackFencing {
  public:
-  // All outlive it.
+  // All dependencies outlive the RollbackFencing.
   struct Deps {
     const NodeOptions& options;
     const NodeEnv& env;
@@ -44,9 +46,11 @@ class RollbackFencing {
 
   explicit RollbackFencing(const Deps& deps) : deps_(deps) {}
 
-  // After RollbackDetector::Verdict::kForgotten. True: this node must start over.
+  // Decides whether the rollback report of `reporter` counts. Returns true if this node must start
+  // over. Call it after RollbackDetector::Verdict::kForgotten.
   bool Stands(NodeId reporter, bool serves);
-  // Answers the call kFenceLearner of a node to which this one has objected. May end the process.
+  // Answers the call kFenceLearner of a node to which this one has sent a rollback report. May end
+  // the process.
   Result<std::string> Answer(const std::string& request);
 
  private:
@@ -57,7 +61,8 @@ class RollbackFencing {
 
   const Deps deps_;
   Mutex mutex_;
-  std::set<NodeId> refused_ QUORATE_GUARDED_BY(mutex_);  // Logged already.
+  // The learners whose refusal was logged already.
+  std::set<NodeId> refused_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

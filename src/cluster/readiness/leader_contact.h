@@ -1,5 +1,6 @@
-// LeaderContact says whether this node can serve clients: it must be in contact with the node that leads the
-// catalog. A node that is cut off, or that has lost too many others, has no such leader.
+// LeaderContact reports whether this node can serve clients: it must be in contact with the node
+// that leads the catalog. A node that is cut off, or that has lost too many others, has no such
+// leader.
 //
 // A change of leader takes up to three seconds on fast nodes, and clients wait for it. Only a longer time counts.
 //
@@ -20,14 +21,14 @@ namespace quorate::cluster {
 
 class LeaderContact {
  public:
-  // Both outlive it.
+  // Both arguments outlive the LeaderContact.
   LeaderContact(const env::Clock& clock, const txn::Pace& pace)
       : clock_(clock), pace_(pace), begun_(clock.Monotonic()) {}
 
-  // Several times a second.
+  // Records whether the node is in contact with the leader now. Call it several times a second.
   void Note(bool in_contact);
 
-  // kUnavailable: not for some seconds.
+  // Fails with kUnavailable if the node has had no contact with the leader for some seconds.
   Status Check() const;
 
  private:

@@ -1,14 +1,15 @@
-// Readiness decides when a node that has started has caught up, so that an orchestrator may stop the next one
-// (docs/decisions/0076). In this order:
+// Readiness decides when a node that has started has caught up, so that an orchestrator may stop
+// the next one (docs/decisions/0076). It checks these conditions in order:
 //
-//   1. Its catalog passes a read barrier.
-//   2. It calls each working node, and each has called it (MutualReach).
-//   3. Its former ids are being replaced (Takeover).
-//   4. It owes no group anything (catch_up_need.h). A sleeping replica compares the end of its log with those of the other
-//      members, and wakes only if they differ. An open one passes a read barrier.
+//   1.  The node's catalog passes a read barrier.
+//   2.  The node calls each working node, and each has called it (MutualReach).
+//   3.  The node's former ids are being replaced (Takeover).
+//   4.  The node has caught up in every group (catch_up_need.h). A sleeping replica compares the
+//       end of its log with those of the other members, and wakes only if they differ. An open
+//       replica passes a read barrier.
 //
-// The answer is yes from then on. A group that cannot recover is left out with a warning, because it would otherwise keep
-// all its nodes out of service.
+// Once all conditions have held, the node counts as caught up until it stops. A group that cannot
+// recover is left out with a warning, because it would otherwise keep all its nodes out of service.
 //
 // Poll() is for one thread at a time, and blocks on other nodes. Check() is safe from any thread.
 #pragma once
@@ -37,12 +38,13 @@ namespace quorate::cluster {
 
 class Readiness {
  public:
-  // What the nodes report of their replicas.
+  // ReplicaConditions has what the nodes report about their replicas.
   struct ReplicaConditions {
-    std::map<PartitionId, std::set<NodeId>> damaged{};  // Or fenced.
+    // For each partition, the nodes whose replica is damaged or fenced.
+    std::map<PartitionId, std::set<NodeId>> damaged{};
     std::set<PartitionId> copying{};
   };
-  // All references outlive it.
+  // All references outlive the Readiness.
   struct Deps {
     NodeId self;
     LocalRecords& records;
@@ -59,21 +61,23 @@ class Readiness {
     Takeover& takeover;
     const peer::Links& links;
     std::size_t woken_max;
-    std::function<bool(PartitionId, bool counts_checks)> awaits_repair;  // Scrubber::AwaitsRepair()
-    // Asks this node and these others. Blocks.
+    // See Scrubber::AwaitsRepair().
+    std::function<bool(PartitionId, bool counts_checks)> awaits_repair;
+    // Asks this node and the given other nodes about their replicas. Blocks.
     std::function<ReplicaConditions(const std::vector<NodeId>&)> ask_conditions;
   };
   explicit Readiness(Deps deps);
 
-  // Every tenth of a second.
+  // Advances the checks. Call it every tenth of a second.
   void Poll();
 
-  // kUnavailable, with what it waits for. The message names no repository, because any client may read it.
+  // Fails with kUnavailable until the node has caught up. The message states what the node waits
+  // for. It names no repository, because any client may read it.
   Status Check() const;
   bool is_complete() const { return is_complete_; }
 
  private:
-  // A read barrier that is asked for again until it passes.
+  // Barrier asks for a read barrier again and again until one passes.
   class Barrier {
    public:
     bool HasPassed(txn::TransactionManager& group);
@@ -102,7 +106,8 @@ class Readiness {
   const Deps deps_;
   const std::chrono::nanoseconds begun_ = deps_.env.clock.Monotonic();
   Barrier catalog_barrier_;
-  PartitionId taken_up_to_ = kMetaPartition;  // In the order of ids.
+  // The groups are taken in the order of their ids, so far up to this one.
+  PartitionId taken_up_to_ = kMetaPartition;
   bool has_taken_all_ = false;
   std::size_t taken_ = 1;
   std::map<PartitionId, Pending> pending_;

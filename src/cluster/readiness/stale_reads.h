@@ -1,8 +1,9 @@
 // StaleReads decides whether this node may answer reads without a majority, and how old such answers are
 // (docs/decisions/0054).
 //
-// It records when the node last reached each other node, and when a majority last confirmed its directory.
-// The record is not synced. After a crash it is older than the truth, and never newer than the stored directory.
+// It records when the node last reached each other node, and when a majority last confirmed its
+// catalog. The record is not synced. After a crash it is older than the truth, and never newer than
+// the stored catalog.
 //
 // Safe from any thread. Load() and Note() block, and are for one thread at a time.
 #pragma once
@@ -24,10 +25,10 @@ namespace quorate::cluster {
 
 class StaleReads {
  public:
-  // All outlive it.
+  // All dependencies outlive the StaleReads.
   struct Deps {
     NodeId self;
-    std::chrono::seconds age_max;  // 0: no read is stale.
+    std::chrono::seconds age_max;  // The limit 0 allows no stale reads.
     const env::Clock& clock;
     const txn::Pace& pace;
     LocalRecords& records;
@@ -36,13 +37,15 @@ class StaleReads {
 
   explicit StaleReads(Deps deps);
 
-  // The first call.
+  // Loads the stored record. It must be the first call.
   Status Load();
-  // About once a second. `confirmed` is the monotonic time of the last read barrier of the directory.
+  // Records which of `others` this node reaches. Call it about once a second. `confirmed` is the
+  // monotonic time of the last read barrier of the catalog.
   Status Note(const std::vector<NodeId>& others, std::optional<std::chrono::nanoseconds> confirmed);
 
-  // The arguments are voters. Returns nothing if a read of the group needs its barrier: the node reaches a
-  // majority, has only just lost it, or lost it too long ago.
+  // Returns the age of a stale read, given the voters of the group and of the catalog. Returns
+  // nullopt if a read of the group needs its barrier: the node reaches a majority, has only just
+  // lost it, or lost it too long ago.
   std::optional<std::chrono::seconds> AgeOf(const std::vector<NodeId>& group,
                                             const std::vector<NodeId>& directory) const;
 
@@ -60,7 +63,8 @@ class StaleReads {
 
   mutable Mutex mutex_;
   LocalRecords::Contacts contacts_ QUORATE_GUARDED_BY(mutex_);
-  std::map<NodeId, std::chrono::nanoseconds> reached_ QUORATE_GUARDED_BY(mutex_);  // Monotonic.
+  // The time at which each node was last reached, by the monotonic clock.
+  std::map<NodeId, std::chrono::nanoseconds> reached_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -624,7 +624,8 @@ Status ClusterServices::CheckReady() const {
                     : Ok();
 }
 
-// Of the catalog. A learner does not notice by itself that its leader is lost, or has lost its majority.
+// Returns whether this node reaches the leader of the catalog. A learner does not notice by itself
+// that its leader is lost, or has lost its majority.
 bool ClusterServices::ReachesLeader() const {
   const txn::TransactionManager::Members members = local_.meta.members();
   const NodeId leader = NodeOf(members.leader);

@@ -1,5 +1,5 @@
-// ClusterServices: the parts of a node that work with other nodes once its repositories can be opened. It
-// connects them, registers their calls, and has the table of their background work.
+// ClusterServices owns the parts of a node that work with other nodes once its repositories can be
+// opened. It connects them, registers their calls, and has the table of their background work.
 //
 // Safe from any thread.
 #pragma once
@@ -56,7 +56,7 @@ namespace quorate::cluster {
 
 class ClusterServices {
  public:
-  // What exists before this node serves. All outlive it.
+  // Base has the parts that exist before this node serves. They outlive the ClusterServices.
   struct Base {
     const NodeOptions& options;
     const NodeEnv& env;
@@ -81,7 +81,7 @@ class ClusterServices {
     const MutualReach& reach;
     txn::Pace& pace;
     const DiskStallDetector& disk_stalls;
-    std::function<bool(NodeId)> has_ended;  // NodeRoles::HasEnded()
+    std::function<bool(NodeId)> has_ended;  // See NodeRoles::HasEnded().
   };
   struct Local {
     txn::TransactionManager& meta;
@@ -95,9 +95,10 @@ class ClusterServices {
     Quotas& quotas;
     const ReplicaQueue::Deps& queues;
     access::AccessTable& access;
-    std::function<NodeReport()> report;              // Describes this node. Blocks.
-    std::function<void(RpcServer&)> register_calls;  // The other calls of the status.
-    std::function<void()> give_up;                   // Node::GiveUp()
+    std::function<NodeReport()> report;  // Describes this node. Blocks.
+    // Registers the remaining calls that the cluster status needs.
+    std::function<void(RpcServer&)> register_calls;
+    std::function<void()> give_up;  // Node::GiveUp()
   };
 
   ClusterServices(Base base, Network network, Local local);
@@ -105,11 +106,12 @@ class ClusterServices {
   ClusterServices(const ClusterServices&) = delete;
   ClusterServices& operator=(const ClusterServices&) = delete;
 
-  // From now on calls of all kinds are answered, and background work runs.
+  // Starts the background work. From now on the node answers calls of all kinds.
   void Start();
-  // Refuses calls, and ends copies. Before the partitions stop. Blocks.
+  // Refuses further calls, and ends the running copies. Call it before the partitions stop. Blocks.
   void StopServing();
-  // Waits for the background work. REQUIRES: the partitions and the links have stopped, for which it may wait.
+  // Waits for the background work. REQUIRES: the partitions and the links have stopped, because
+  // that work may wait for them.
   void Stop();
 
   NodeCommands& commands() { return commands_; }
@@ -132,15 +134,16 @@ class ClusterServices {
   void AddHealth(NodeDescription& node) const;
   FaultReport Faults() const;
   ReplicaFindings Findings() const;
-  // Whether this node can serve clients: ReplicaLocator::CheckStall() and LeaderContact::Check().
+  // Checks whether this node can serve clients, with ReplicaLocator::CheckStall() and
+  // LeaderContact::Check().
   Status CheckContact() const;
-  Status CheckReady() const;  // As in Node.
+  Status CheckReady() const;  // See Membership::CheckReady().
   Status CheckCaughtUp() const { return readiness_.Check(); }
   std::vector<ReplicaId> ChooseFirstMembers();
-  Status CheckWithinShare(const std::string& name);  // As in Node.
-  // OwnIdentity has changed.
+  Status CheckWithinShare(const std::string& name);  // See Membership::CheckWithinShare().
+  // Schedules an announcement of this node. Call it after OwnIdentity has changed.
   void AnnounceSoon() { announcing_.RunNow(); }
-  // A read replica may have to take or drop the repository.
+  // Notes that a repository was renamed, because a read replica may now have to take or drop it.
   void NoteRenamed(PartitionId partition);
   void RepairSoon() {
     repairing_.Post([this] { static_cast<void>(repair_.Poll()); });
@@ -173,7 +176,7 @@ class ClusterServices {
   GroupSurvey survey_;
   NodeCapacity capacity_;
   ReplicaSizes sizes_;
-  std::uint64_t measured_closings_ = 0;  // Used by one task.
+  std::uint64_t measured_closings_ = 0;  // Only one task uses this cursor.
   HistoryComparison comparison_{*base_.stores->logs, base_.records, base_.registry, network_.links};
   ReplicaRepair repair_;
   ReplicaShrinker shrinker_{{base_.env.clock, base_.registry, base_.stores->reserve, lagging_,
@@ -203,18 +206,19 @@ class ClusterServices {
   GroupDeletion deletion_;
   MissedPurges missed_purges_{{self_, base_.env, local_.meta, network_.nodes, local_.object_tasks}};
   LeaderContact contact_{base_.env.clock, local_.meta.pace()};
-  std::optional<AbsenceWatch> absence_;  // Only on a read replica.
+  std::optional<AbsenceWatch> absence_;  // Only a read replica has this watch.
   const RaftRouter::Helpers helpers_{.provisioner = provisioner_, .lagging = lagging_, .gc = gc_};
 
-  PeriodicTasks watching_{base_.env.TasksOn(base_.env.core)};  // Runs while the disk hangs.
+  // These tasks run even while the disk hangs.
+  PeriodicTasks watching_{base_.env.TasksOn(base_.env.core)};
   PeriodicTasks polling_{base_.env.TasksOn(base_.env.storage)};
   PeriodicTasks waking_{base_.env.TasksOn(base_.env.storage)};
-  // Each of these may wait for other nodes.
+  // Each of the following sets of tasks may wait for other nodes.
   PeriodicTasks placing_{base_.env.TasksOn(base_.env.watch)};
   PeriodicTasks evicting_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks announcing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks repairing_{base_.env.TasksOn(base_.env.remote)};
-  PeriodicTasks discarding_{base_.env.TasksOn(base_.env.remote)};  // May take hours.
+  PeriodicTasks discarding_{base_.env.TasksOn(base_.env.remote)};  // These tasks may take hours.
   PeriodicTasks maintaining_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks arriving_{base_.env.TasksOn(base_.env.remote)};
   const std::array<PeriodicTasks*, 10> all_tasks_ = {

@@ -1,5 +1,6 @@
-// ClusterDescription is put together here from what each node reports of itself: the leader of a group
-// knows how far the other replicas are, and a node knows its own disk and the copies that it makes.
+// These functions assemble a ClusterDescription from what each node reports of itself: the leader
+// of a group knows how far the other replicas are, and a node knows its own disk and the copies
+// that it makes.
 //
 //   Node::DescribeCluster() ─► AskForReports() ─► every other node: Node::Impl::Report()
 //                           ─► AskForGroups(), for those without a replica here
@@ -29,31 +30,34 @@
 namespace quorate::cluster {
 
 inline constexpr std::chrono::seconds kStatusTimeout(2);
-inline constexpr std::uint64_t kBehindNormally = 100;  // Entries, while clients push.
+// A replica may lag by this many entries in normal operation, while clients push.
+inline constexpr std::uint64_t kBehindNormally = 100;
 
-// A group as one of its members knows it.
+// GroupReport describes a group as one of its members knows it.
 struct GroupReport {
   PartitionId partition;
-  NodeId leader;  // 0 if unknown.
+  NodeId leader;  // The id is 0 if the leader is unknown.
   std::vector<NodeId> voters;
   std::vector<NodeId> learners;
-  // How many entries each member lacks. Empty unless the reporting node leads.
+  // The number of entries that each member lacks. It is empty unless the reporting node leads.
   std::vector<std::pair<NodeId, std::uint64_t>> behind;
-  Lsn applied{};  // By the reporting node.
+  Lsn applied{};  // The last entry that the reporting node has applied.
 };
 
-// As NodeDescription has them.
+// FaultReport carries the members of NodeDescription that have the same names.
 struct FaultReport {
   std::optional<std::vector<NodeId>> unreachable;
   std::vector<NodeEvent> events;
 };
 
 struct NodeReport {
-  std::vector<GroupReport> groups;  // The groups that the node leads, and those of AskForGroups().
+  // The groups that the node leads, and those that AskForGroups() has asked for.
+  std::vector<GroupReport> groups;
   std::vector<TransferDescription> copies;
-  std::vector<PartitionId> fenced;           // Its replicas that serve nothing.
-  std::optional<std::uint64_t> spare_bytes;  // DiskGuard::Spare(); nothing if it is not limited.
-  bool joins = false;                        // NodeOptions::join is given.
+  std::vector<PartitionId> fenced;  // The partitions whose replica on the node serves nothing.
+  // The result of DiskGuard::Spare(), or nullopt if the space is not limited.
+  std::optional<std::uint64_t> spare_bytes;
+  bool joins = false;  // True if the node has addresses in NodeOptions::join.
   // EncodeWholeReport() makes separate parts of the members below.
   std::optional<ArchiveDescription> archive{};
   FaultReport faults{};
@@ -72,7 +76,7 @@ void ShowStalledChange(const consensus::ConfState& members,
                        const std::function<bool(NodeId)>& is_alive,
                        PartitionDescription& partition);
 
-// The groups that this node leads. Blocks.
+// Describes the groups that this node leads. Blocks.
 std::vector<GroupReport> DescribeLedGroups(const PartitionRegistry& registry);
 
 // Sets the metrics of the groups that this node leads, and of the copies that it makes.
@@ -87,13 +91,14 @@ NodeReports AskForReports(peer::Links& links, const std::vector<NodeId>& nodes);
 void AskForGroups(peer::Links& links, NodeId self, const std::vector<PartitionId>& partitions,
                   NodeReports& reports);
 
-// The answer to the call kDescribeNode.
+// Encodes the answer to the call kDescribeNode.
 std::string EncodeWholeReport(const NodeReport& report, const HealthReport& health);
-// The answer to the call kDescribeProcess.
+// Encodes the answer to the call kDescribeProcess.
 std::string EncodeProcess(const ProcessDescription& process);
 std::optional<ProcessDescription> DecodeProcess(const Result<std::string>& answer);
 
-// Derives the replicas and the majority of a partition from its members. AddReports() does that for all.
+// Derives the replicas and the majority of a partition from its members. AddReports() does so for
+// all partitions.
 void AddReplicas(const ClusterDescription& cluster, PartitionDescription& partition);
 // Adds what the nodes reported to the nodes and partitions in `cluster`.
 void AddReports(const NodeReports& reports, ClusterDescription& cluster);

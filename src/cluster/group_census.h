@@ -25,10 +25,10 @@ namespace quorate::cluster {
 
 class GroupCensus {
  public:
-  // All outlive it.
+  // All dependencies outlive the GroupCensus.
   struct Deps {
     const Catalog& catalog;
-    const Descriptors* descriptors;  // Null for a node that stands alone for ever.
+    const Descriptors* descriptors;  // The pointer is null for a node that always stands alone.
     ReplicaScanner& scanner;
     NodeId self;
   };
@@ -40,12 +40,12 @@ class GroupCensus {
     friend auto operator<=>(const Members&, const Members&) = default;
   };
   struct Query {
-    std::set<PartitionId> single{};  // These are not counted.
-    // `single` has the irregular groups of the other nodes, whose catalogs have all reached this position.
-    // Nothing: only groups with a replica here may be counted.
+    std::set<PartitionId> single{};  // These groups are described singly instead of being counted.
+    // If this is set, `single` has the irregular groups of the other nodes, whose catalogs have all
+    // reached this position. If it is nullopt, only groups with a replica here may be counted.
     std::optional<Lsn> others_at{};
-    bool only_here = false;  // Leaves out the regular groups without a replica here.
-    // The first `listed` groups of each kind are not counted either.
+    bool only_here = false;  // If true, the regular groups without a replica here are left out.
+    // The first `listed` groups of each kind are also described singly.
     std::size_t listed = 0;
     std::function<unsigned(const Members&)> kind_of = [](const Members&) { return 0U; };
   };
@@ -54,7 +54,7 @@ class GroupCensus {
     PartitionId first;
     std::size_t count = 0;
   };
-  // Each ready repository is in one of the two.
+  // Each ready repository is either in `single` or in `counted`.
   struct Division {
     std::set<PartitionId> single{};
     std::vector<Counted> counted{};
@@ -62,14 +62,17 @@ class GroupCensus {
 
   explicit GroupCensus(const Deps& deps) : deps_(deps) { deps_.scanner.RequestPass(subscription_); }
 
-  // Every second. Also has unchanged replicas read again, because a disk may damage a record.
+  // Updates the census. Call it every second. It also has unchanged replicas read again, because a
+  // disk may damage a record.
   void Poll();
-  // How many of the regular groups have a voter on each node, as of the last call of any other function.
+  // Returns how many of the regular groups have a voter on each node, as of the last call of any
+  // other function.
   std::map<NodeId, std::size_t> CountVoters();
 
   Division Divide(Query query);
-  // For another node, whose catalog is at `position`: the irregular groups, and those of which it may expect other
-  // members. Nothing: they are not known yet, or too many for a message.
+  // Answers another node, whose catalog is at `position`. Returns the irregular groups, and the
+  // groups of which that node may expect other members. Returns nullopt if they are not known yet,
+  // or too many for a message.
   std::optional<std::set<PartitionId>> ListIrregular(Lsn position);
 
  private:
@@ -83,7 +86,8 @@ class GroupCensus {
 
   const Deps deps_;
 
-  Mutex mutex_;  // Guards what follows. Locked before those of the dependencies.
+  // The mutex guards the members below. It is locked before the mutexes of the dependencies.
+  Mutex mutex_;
   ByMembers by_members_ QUORATE_GUARDED_BY(mutex_);  // The regular groups.
   std::map<PartitionId, ByMembers::iterator> regular_ QUORATE_GUARDED_BY(mutex_);
   std::map<NodeId, std::size_t> voters_ QUORATE_GUARDED_BY(mutex_);

@@ -1,5 +1,6 @@
-// JoinRound collects why the addresses in `join` did not take a new node in, and decides whether that node may found
-// the cluster. It may only if every other node waits, too: one that does not answer may belong to a cluster. Pure.
+// JoinRound collects the reasons why the addresses in `join` did not admit a new node, and decides
+// whether that node may bootstrap the cluster. It may do so only if every other node is waiting
+// too, because a node that does not answer may belong to a cluster. The class does no I/O.
 #pragma once
 
 #include <cstddef>
@@ -14,24 +15,26 @@
 
 namespace quorate::cluster {
 
-// What a node without a cluster answers to a request to join, beside peer::kNotJoined and peer::kAskedItself.
+// A node without a cluster refuses a request to join with this text, with peer::kNotJoined or with
+// peer::kAskedItself.
 inline constexpr std::string_view kIsBootstrapping =
     "`quorate cluster init` is under way on that node";
 
 class JoinRound {
  public:
-  // `address` is one of those that `entry` of the list resolves to.
+  // Records the refusal from `address`, one of the addresses that `entry` of the list resolves to.
   void Add(const std::string& entry, const std::string& address, const Error& refusal);
 
-  // kUnavailable names a node that does not wait, or reports that fewer than `nodes` do, with this one.
+  // Checks whether this node may bootstrap the cluster. Fails with kUnavailable if another node is
+  // not waiting, or if fewer than `nodes` nodes are waiting, including this one.
   Status MayFound(std::size_t nodes = 1) const;
-  // The other nodes that wait. One that listens on both families counts once.
+  // Counts the other nodes that are waiting. A node that listens on both IPv4 and IPv6 counts once.
   std::size_t CountWaiting() const;
 
  private:
   enum class Family : std::uint8_t { kV4, kV6 };
 
-  // The first address that stands against bootstrapping, by entry.
+  // For each entry and address family, the error of the first address that prevents bootstrapping.
   std::map<std::string, std::map<Family, Status>> entries_;
   std::map<Family, std::set<std::string>> waiting_;
 };

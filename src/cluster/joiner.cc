@@ -260,7 +260,8 @@ Status Joiner::NoteJoined(const NodeIdentity& identity) {
   for (const StorageId storage_id : QUORATE_TRY(deps_.data.PartitionDirectories())) {
     storage_ids.insert(storage_id);
   }
-  // Of each partition. The start removes those that are neither in use nor set aside.
+  // Find the newest storage id of each partition. The start removes the data that is neither in use
+  // nor set aside.
   std::map<PartitionId, StorageId> newest;
   for (const StorageId storage_id : storage_ids) {
     newest.insert_or_assign(PartitionOf(storage_id), storage_id);

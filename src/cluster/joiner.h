@@ -1,6 +1,6 @@
-// Joiner makes this node a member of its cluster, and takes other nodes in. A node joins for the first time,
-// after a recovery, or again if it was started from an old copy of its disk (RollbackDetector). It also
-// notices when this node is not a member any more.
+// Joiner makes this node a member of its cluster, and admits other nodes. A node joins for the
+// first time, after a recovery, or again if it was started from an old copy of its disk
+// (RollbackDetector). It also notices when this node is not a member any more.
 //
 // Calls block. Each method is for one thread at a time.
 #pragma once
@@ -28,7 +28,7 @@ namespace quorate::cluster {
 
 class Joiner {
  public:
-  // All outlive it.
+  // All dependencies outlive the Joiner.
   struct Deps {
     const NodeOptions& options;
     const NodeEnv& env;
@@ -49,22 +49,27 @@ class Joiner {
 
   void Register(RpcServer& rpc);
 
-  // Returns when this node has an identity in a cluster, which it may have bootstrapped (NodeOptions::init).
-  // `incarnation` is the one that it has chosen.
+  // Returns when this node has an identity in a cluster, which it may have bootstrapped
+  // (NodeOptions::init). `incarnation` is the incarnation that this node has chosen.
   Status JoinIfNecessary(std::uint64_t incarnation);
-  // After that: the number of nodes for which this one has bootstrapped the cluster, or 0.
+  // Returns the number of nodes for which JoinIfNecessary() has bootstrapped the cluster, or 0 if
+  // it has bootstrapped none.
   std::size_t bootstrapped_for() const { return bootstrapped_for_; }
-  // Marks the nodes as removed that a recovery has given up. If only read replicas are left, they become full nodes.
+  // Marks the nodes that a recovery has abandoned as removed. If only read replicas are left, they
+  // become full nodes.
   void FinishRecovery();
-  // Once the nodes are loaded: compares NodeOptions::read_replica with the role that this node has.
+  // Compares NodeOptions::read_replica with the role that this node has. Call it once the nodes are
+  // loaded.
   Status CheckRole() const;
 
-  // `told_by` knows that this node had written more than its disk has. Ends the process.
+  // Ends the process, so that the node joins its cluster again. Call it when `told_by` reports that
+  // this node had written more than its disk has.
   void StartOver(NodeId told_by);
-  // Now and then. After this node has joined again, removes the nodes that it was with `remove`.
+  // After this node has joined again, removes its former node ids by calling `remove`. Call it
+  // periodically.
   Status RemoveFormerNodes(const std::function<Status(NodeId)>& remove);
 
-  // Every second. Does not block.
+  // Reacts if other nodes refuse this one. Call it every second. Does not block.
   void HeedRefusals();
 
  private:
@@ -85,10 +90,12 @@ class Joiner {
 
   const Deps deps_;
   std::size_t bootstrapped_for_ = 0;
-  std::map<std::string, std::string> refusals_;  // The last one of each address.
+  std::map<std::string, std::string> refusals_;  // The last refusal from each address.
   std::chrono::nanoseconds removal_due_{0};
   std::chrono::nanoseconds removal_pause_ = std::chrono::milliseconds(500);
-  int refused_as_twin_ = 0;  // For so many calls of HeedRefusals() in a row.
+  // The number of consecutive calls of HeedRefusals() that have found this node refused as a
+  // duplicate.
+  int refused_as_twin_ = 0;
 };
 
 }  // namespace quorate::cluster

@@ -19,13 +19,13 @@ class ObjectTasks;
 
 class Maintenance {
  public:
-  // All outlive it.
+  // All dependencies outlive the Maintenance.
   struct Deps {
     const Metadata& metadata;
     const Membership& membership;
     const ArchiveLink& archive;
     ObjectTasks& object_tasks;
-    OtherNodes* others;  // Null for a node that stands alone.
+    OtherNodes* others;  // The pointer is null for a node that stands alone.
     std::chrono::microseconds prune_grace;
     std::function<Status(PartitionId)> ask_for_lead;
   };
@@ -33,10 +33,12 @@ class Maintenance {
   explicit Maintenance(Deps deps) : deps_(std::move(deps)) {}
 
   std::chrono::microseconds prune_grace() const { return deps_.prune_grace; }
-  // Repository::Prune() on behalf of a person: this node leads the group for it. Also says why the cluster's version does
-  // not allow it (kUnavailable).
+  // Runs Repository::Prune() for a user, and takes the leadership of the repository's group if
+  // necessary. Fails with kUnavailable and the reason if the cluster version does not allow the
+  // pruning.
   Result<PruneReport> Prune(Repository& repository, PruneOptions options);
-  // Repository::Repack(). With `options.unshares` all replicas do it, and those that fail are added to `missed`.
+  // Runs Repository::Repack(). With `options.unshares`, all replicas repack, and the nodes that
+  // fail are added to `missed`.
   Result<objects::RepackReport> Repack(Repository& repository, const RepackOptions& options,
                                        std::vector<NodeId>& missed);
   // Removes objects at once, and their bytes from every node. Blocks, for minutes with a large repository. An id
@@ -45,7 +47,8 @@ class Maintenance {
                             std::stop_token cancelled,
                             const std::function<void(std::string_view)>& on_step,
                             Erasure erasure = Erasure::kAllPacks);
-  // Told when bytes were removed from this node: copies elsewhere must go as well. Null: nobody is told.
+  // Registers `forget`, which is called when bytes were erased from this node, so that copies
+  // elsewhere can be removed as well. A null function ends the notifications.
   void OnErased(std::function<void()> forget);
   // Takes the leadership of the repository's group, and commits a transaction that no other node may stage. Blocks.
   Status CommitAsLeader(Repository& repository, const std::string& actor,

@@ -24,7 +24,8 @@ class Membership {
  public:
   enum class State : std::uint8_t { kStays, kLeaves, kRemoved };
 
-  // All outlive it. `others` is null for a node that stands alone, and `stale_reads` if such reads are not allowed.
+  // All arguments outlive the Membership. `others` is null for a node that stands alone.
+  // `stale_reads` is null if such reads are not allowed.
   Membership(NodeId self, OtherNodes* others, const StaleReads* stale_reads,
              const txn::TransactionManager& meta)
       : self_(self), others_(others), stale_reads_(stale_reads), meta_(meta) {}
@@ -32,42 +33,52 @@ class Membership {
   NodeId self() const { return self_; }
   State FindState() const;
   bool is_read_replica() const;
-  // The nodes of the cluster as this one knows them, in the order of ids; none if it stands alone.
+  // Describes the nodes of the cluster as this node knows them, in the order of their ids. Returns
+  // an empty list if this node stands alone.
   std::vector<NodeDescription> DescribeNodes() const;
-  // The voters that each repository should have, and as many of them as the cluster has nodes for. These read memory only.
+  // replicas() returns the number of voters that each repository should have. CountReplicasKept()
+  // returns how many of them the cluster has nodes for. Both read only memory.
   std::size_t replicas() const;
   std::size_t CountReplicasKept() const;
-  // kUnavailable: clients should use another node, because this one has had no contact with most others, or no answer
-  // of its disk, for some seconds. Cheap.
+  // Fails with kUnavailable if clients should use another node: for some seconds, this node has had
+  // no contact with most others, or its disk has not answered. The check is cheap.
   Status CheckContact() const;
-  // Whether a load balancer should send clients here. It also fails if they would be refused for another reason.
+  // Checks whether a load balancer should send clients here. It fails like CheckContact(), and also
+  // if this node would refuse clients for another reason.
   Status CheckReady() const;
-  // kUnavailable, with what it waits for, until the node has caught up once since its start (readiness/readiness.h).
+  // Fails with kUnavailable until the node has caught up once since its start
+  // (readiness/readiness.h). The message names what the node waits for.
   Status CheckCaughtUp() const;
-  // For how long this node has lacked a majority of the group, if it may still serve reads. Reads memory only.
+  // Returns for how long this node has lacked a majority of the group, if it may still serve stale
+  // reads. Otherwise returns nullopt. Reads only memory.
   std::optional<std::chrono::seconds> FindStaleAge(const txn::TransactionManager& group) const;
-  // Clients reach this node at HOST:PORT, which other nodes report from now on.
+  // Announces the HOST:PORT at which clients reach this node. Other nodes report it from now on.
   void Announce(std::string http_address) const;
-  // This node's server shows a certificate with this fingerprint there (peer/tls_context.h).
+  // Announces the fingerprint of the certificate that this node's server presents at that address
+  // (peer/tls_context.h).
   void AnnounceCertificate(std::string fingerprint) const;
 
-  // Refers to the node that leads the repository's group, and to no other. Null: this node leads, knows no leader, or
-  // reaches it only on a detour.
+  // Returns a referral to the node that leads the repository's group, and to no other. Returns null
+  // if this node leads, knows no leader, or reaches the leader only on a detour.
   std::unique_ptr<const NoLocalReplica> FindOtherLeader(Repository& repository) const;
-  // The node through which this one reaches `node`: that node itself, unless their link is cut. 0: none.
+  // Returns the node through which this one reaches `node`. The result is `node` itself unless
+  // their link is cut, and 0 if there is no route.
   NodeId NextHop(NodeId node) const;
   // Gives `reason` a NoLocalReplica that refers to other nodes: to those with a replica of `name`, or without a name to
   // those that can create a repository. Returns it unchanged if this node reaches no other.
   Error ReferElsewhere(Error reason, const std::string& name = {}) const;
-  // Fails with such a detail on a read replica. Creations, forks, pruning and purges need a node that can lead.
+  // Fails on a read replica, with an error from ReferElsewhere(). Creations, forks, pruning and
+  // purges need a node that can lead.
   Status CheckMayLead(const std::string& name = {}) const;
-  // Fails with such a detail if another node should serve a request because of this node's disks: one hangs, or the
-  // request `creates` a repository and one is full. A creation also needs CheckMayLead(). Cheap.
+  // Fails with an error from ReferElsewhere() if a disk of this node hangs, or if the request
+  // `creates` a repository and a disk is full. A creation also needs CheckMayLead(). The check is
+  // cheap.
   Status CheckDisksServe(bool creates, const std::string& name = {}) const;
-  // Fails with such a detail if another node should create the next repository, because this one has more than its share.
-  // This node can still create it. `name` may be unknown yet. Cheap.
+  // Fails with an error from ReferElsewhere() if another node should create the next repository,
+  // because this one has more than its share. This node can still create it. `name` may be unknown
+  // yet. The check is cheap.
   Status CheckWithinShare(const std::string& name = {}) const;
-  // Like cluster::RedeemTicket(), for a referral without a name and for a signed ticket.
+  // Works like cluster::RedeemTicket(), but for a referral without a name and for a signed ticket.
   std::optional<ReferredClient> RedeemTicket(std::string_view ticket) const;
 
  private:

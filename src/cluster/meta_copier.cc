@@ -17,7 +17,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr seconds kMetaTimeout(2);
-constexpr seconds kOfferTimeout(10);     // Of a start that expects to copy the catalog.
+constexpr seconds kOfferTimeout(10);     // The timeout of a start that expects to copy the catalog.
 constexpr seconds kBetweenRestarts(60);  // If that has not helped.
 
 }  // namespace
@@ -94,7 +94,7 @@ Status MetaCopier::TryReplaceMeta(ReplicaId leader) {
   const log::Member stored =
       QUORATE_TRY(deps_.stores.logs->FindMember(deps_.records.StoredAs(kMetaPartition)));
   const StorageId storage_id = deps_.records.StorageIdOfNextCopy(kMetaPartition);
-  // Of a start that was cut off before its switch: no record refers to it.
+  // A start that was cut off before its switch may have left data here, to which no record refers.
   static_cast<void>(deps_.stores.logs->Destroy(storage_id));
   CopiedState copied = QUORATE_TRY(
       CopyState({.partition = kMetaPartition, .storage_id = storage_id, .from = NodeOf(leader)},

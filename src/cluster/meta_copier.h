@@ -23,7 +23,7 @@ namespace quorate::cluster {
 
 class MetaCopier {
  public:
-  // All outlive it.
+  // All dependencies outlive the MetaCopier.
   struct Deps {
     const NodeOptions& options;
     const NodeEnv& env;
@@ -41,11 +41,13 @@ class MetaCopier {
   MetaCopier(const MetaCopier&) = delete;
   MetaCopier& operator=(const MetaCopier&) = delete;
 
-  // A new node waits until it is a member of the meta partition, and copies that.
+  // Waits until this new node is a member of the meta partition, and then copies that partition.
   Status CopyMeta(const std::function<bool()>& cancelled);
-  // This node's replica lacks entries that `leader` has dropped.
+  // Notes that this node's replica lacks entries that `leader` has dropped. If the node serves
+  // already, this may ask for a restart (NodeOptions::on_old_directory).
   void MetaBehind(ReplicaId leader);
-  // Waits until the open replica is current, or for a moment. Returns the leader if it is behind.
+  // Waits until the open replica is current, or until a timeout. Returns the leader if the replica
+  // lacks entries that the leader has dropped.
   std::optional<ReplicaId> FindMetaBehind(Partition& meta);
   // Copies the meta partition from `leader` in place of this node's replica, which is closed.
   Status ReplaceMeta(ReplicaId leader);
@@ -55,8 +57,9 @@ class MetaCopier {
 
   const Deps deps_;
   const std::chrono::nanoseconds begun_ = deps_.env.clock.Monotonic();
-  Mutex mutex_;                                                      // Guards what follows.
-  std::optional<ReplicaId> meta_behind_ QUORATE_GUARDED_BY(mutex_);  // The leader that said so.
+  Mutex mutex_;  // The mutex guards the members below.
+  // The leader that has reported that this node's replica is too far behind.
+  std::optional<ReplicaId> meta_behind_ QUORATE_GUARDED_BY(mutex_);
   bool reopens_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 

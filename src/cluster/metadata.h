@@ -1,4 +1,5 @@
-// Metadata is what all nodes share through the meta partition, as this node knows it, and the clock that dates it.
+// Metadata gives access to this node's view of the state that all nodes share through the meta
+// partition, and to the clocks that date that state.
 //
 // Safe from any thread. The references are valid until Node::Stop().
 #pragma once
@@ -20,14 +21,14 @@ class KeyWatches;
 class OtherNodes;
 
 struct Metadata {
-  // Changes `access` on behalf of `by`.
+  // Returns an object that changes `access` on behalf of `by`.
   access::AccessChanges ChangeAccess(std::string by) const;
-  // Returns once every node that can be reached knows what was changed before this call. Returns the
-  // others. Blocks.
+  // Blocks until every reachable node knows the changes that were made before this call. Returns
+  // the nodes that were not reached.
   std::vector<NodeId> ShareAccess() const;
 
   NodeId self;
-  std::string cluster_id;  // It has 16 bytes. A recovery makes a new one.
+  std::string cluster_id;  // The id has 16 bytes. A recovery makes a new one.
   txn::TransactionManager& meta;
   const Catalog& catalog;
   access::AccessTable& access;
@@ -36,7 +37,7 @@ struct Metadata {
   RunningTime& running_time;
   const env::WallClock& wall_clock;
   env::Random& random;
-  OtherNodes* others;  // Null for a node that stands alone.
+  OtherNodes* others;  // The pointer is null for a node that stands alone.
 };
 
 }  // namespace quorate::cluster

@@ -200,8 +200,8 @@ void Node::Impl::Stop() {
     env::AwaitOn(*catalog_strand_, [] {});
   }
   meta_.reset();
-  // Their parts are destroyed on the storage pool; whoever opens the store again must find it
-  // closed. A task that holds one may be waiting for a slow disk.
+  // The parts of the partitions are destroyed on the storage pool. The next caller that opens the
+  // store must find it closed. A task that holds one may be waiting for a slow disk.
   while (stores_ != nullptr && !stores_->partition_count->WaitUntilNone(kHandlesTimeout)) {
     if (!disk_times_->WasUsedWithin(kHandlesTimeout)) {
       env_.logger.Warn("repositories are still held while the node stops");

@@ -23,9 +23,10 @@ class ReplicaChecks;
 
 class Node {
  public:
-  // Opens or bootstraps the data directory. Blocks; not on a thread of the pools. kAlreadyExists:
-  // another process holds its LOCK. kCorruption, kInvalidArgument (an unknown VERSION) ... end the
-  // process with that line.
+  // Opens or bootstraps the data directory. Blocks, and must not run on a thread of the pools.
+  // Fails with kAlreadyExists if another process holds the LOCK, with kInvalidArgument for an
+  // unknown VERSION, and with kCorruption or other codes. The caller should print the message and
+  // end the process.
   static Result<std::unique_ptr<Node>> Open(NodeOptions options, NodeEnv env);
   ~Node();
 
@@ -49,15 +50,17 @@ class Node {
   // Returns a directory for rendered views, which is emptied when the node opens.
   std::string views_directory() const;
 
-  // Before Stop(), and not instead: whoever waits for a repository to open, or to have applied what
-  // is committed, is answered with kUnavailable, and no transaction begins any more. A full disk,
-  // or a group without a majority, would let them wait for ever. Any thread.
+  // Fails with kUnavailable all callers that wait for a repository to open or to apply its
+  // committed entries. No transaction begins afterwards. Without this call, a full disk or a group
+  // without a majority would let those callers wait for ever. Call it before Stop(), which is still
+  // required. Safe from any thread.
   void GiveUp();
 
-  // Lets transactions under way end, closes everything; every callback has been called or posted
-  // when it returns. Waits a second for users of repositories to let go of them; the store stays
-  // open as long as one does not. Blocks; not on a thread of the pools. Once, before the
-  // destructor; what is called later is refused with kUnavailable.
+  // Lets running transactions end, and closes everything. Every callback has been called or posted
+  // when it returns. It waits a second for callers to release their repositories, and the store
+  // stays open as long as one is held. Later calls of the node fail with kUnavailable.
+  //
+  // Call it once, before the destructor. Blocks, and must not run on a thread of the pools.
   void Stop();
 
  private:

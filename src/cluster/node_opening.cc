@@ -86,7 +86,7 @@ Status Node::Impl::Open() {
                     .give_up = [this] { GiveUp(); }});
   }
   if (!meta_->has_others()) {
-    // Nobody else changes the catalog, so it is complete.
+    // No other node changes the catalog, so it is complete.
     QUORATE_TRY(DropStrays());
     QUORATE_TRY(repositories_->Recover());
     access_.Confirm();
@@ -192,7 +192,7 @@ Status Node::Impl::OpenRecovery() {
   return recovery_->Load();
 }
 
-// A data directory of version 2, and a new one that joins nobody, is the first node of a
+// A data directory of version 2, and a new one that joins no other node, is the first node of a
 // cluster of its own.
 Status Node::Impl::OpenIdentity() {
   const bool joins = !records_->identity() && !options_.join.empty();

@@ -28,7 +28,7 @@ namespace quorate::cluster {
 
 class OtherNodes {
  public:
-  // `writes` are those of the store in `base`.
+  // `writes` has the write numbers of the store in `base`.
   OtherNodes(ClusterServices::Base base, const kv::WriteNumbers& writes, DiskTimes& disk_times,
              DiskProbes& disk_probes);
   ~OtherNodes();
@@ -36,23 +36,24 @@ class OtherNodes {
   OtherNodes(const OtherNodes&) = delete;
   OtherNodes& operator=(const OtherNodes&) = delete;
 
-  // Connects; links() is null if NodeOptions::links returned none. If the node has no identity, it joins
-  // the cluster of one of the `join` addresses, and waits until it has; then it has one. Blocks.
+  // Connects to the other nodes, as the first step of opening. links() is null if
+  // NodeOptions::links returned none. A node without an identity joins the cluster of one of the
+  // `join` addresses, and has an identity when this returns. Blocks.
   Status Open();
   peer::Links* links() { return links_.get(); }
   MetaCopier& meta_copier() { return *meta_copier_; }
-  // After the meta partition was opened: connects to the nodes that it lists. Blocks for some seconds at most.
+  // Connects to the nodes that the open meta partition lists. Blocks for some seconds at most.
   Status FindOthers(Partition& meta);
-  // For a node that has just joined: it passes most requests on, so it must reach the others before it serves. Blocks
-  // for two seconds at most.
+  // Waits until this node reaches the others. A node that has just joined forwards most requests,
+  // so it needs them before it serves. Blocks for two seconds at most.
   void WaitForPeers();
 
-  // The second step.
+  // Creates and starts the ClusterServices, as the second step of opening.
   void Serve(ClusterServices::Local local);
   // REQUIRES: Serve() was called.
   ClusterServices& services() { return *services_; }
 
-  // What the meta partition says of nodes and of the members of groups.
+  // Applies a changed key of the meta partition to the tables of nodes and of group members.
   void OnKey(const std::string& key, const std::optional<std::string>& value) {
     nodes_.OnKey(key, value);
     descriptors_.OnKey(key, value);
@@ -61,27 +62,30 @@ class OtherNodes {
   std::size_t replicas() const { return nodes_.replicas(); }
   bool IsRemoved(NodeId node) const { return nodes_.IsRemoved(node); }
   std::shared_ptr<const txn::Pace> pace() const { return pace_; }
-  // RollbackDetector::durable()
+  // Returns RollbackDetector::durable().
   std::uint64_t durable() const { return rollback_.durable(); }
-  // RepositoriesOptions::on_behind
+  // Implements RepositoriesOptions::on_behind.
   void Behind(PartitionId partition, ReplicaId leader);
-  // Catalog::Observer::renamed
+  // Implements Catalog::Observer::renamed.
   void Renamed(PartitionId partition);
 
-  // Older nodes are refused from now on.
+  // Refuses nodes that do not understand the cluster version `version` from now on.
   void UseVersion(std::uint32_t version);
-  // Clients reach this node there. REQUIRES: Serve() was called.
+  // Announces the address at which clients reach this node. REQUIRES: Serve() was called.
   void Announce(std::string http_address);
-  // Other nodes pass requests on only to a server with this certificate.
+  // Announces the fingerprint of this node's certificate. Other nodes forward requests only to a
+  // server that presents it.
   void AnnounceCertificate(std::string fingerprint) {
     identity_.SetCertificate(std::move(fingerprint));
   }
 
-  // Leaderships go to other nodes, as far as these take them. Blocks, among fast nodes for two seconds at most.
+  // Transfers this node's leaderships to other nodes, as far as these accept them. Blocks, for two
+  // seconds at most if the nodes are fast.
   void HandOver();
-  // Refuses calls, and ends copies. Before the partitions stop; time continues for them. Blocks.
+  // Refuses further calls, and ends the running copies. Call it before the partitions stop, which
+  // still get their ticks afterwards. Blocks.
   void StopServing();
-  // When they have stopped. Blocks.
+  // Stops the links and the background work. Call it after the partitions have stopped. Blocks.
   void Stop();
 
  private:
@@ -117,27 +121,28 @@ class OtherNodes {
   RpcServer rpc_{env_};
   RaftRouter router_{
       {.registry = base_.registry, .rollback = rollback_, .recovery = base_.recovery}};
-  PeriodicTasks ticking_{
-      env_.TasksOn(env_.core)};  // A slow disk of objects must not stop heartbeats.
-  PeriodicTasks watching_{env_.TasksOn(env_.core)};  // Runs while the disk hangs.
+  // The ticks run on the core pool, because a slow disk of objects must not stop heartbeats.
+  PeriodicTasks ticking_{env_.TasksOn(env_.core)};
+  PeriodicTasks watching_{env_.TasksOn(env_.core)};  // These tasks run even while the disk hangs.
 
   mutable Mutex mutex_;
-  std::set<NodeId> ended_ QUORATE_GUARDED_BY(mutex_);  // Their ports refuse connections.
+  std::set<NodeId> ended_ QUORATE_GUARDED_BY(mutex_);  // The nodes whose ports refuse connections.
 
-  // Set by Open().
+  // Open() sets the following members.
   std::unique_ptr<peer::Links> links_;
-  DetourLinks* detours_ = nullptr;  // A layer of links_.
+  DetourLinks* detours_ = nullptr;  // This points to one layer of links_.
   std::optional<Joiner> joiner_;
   std::optional<RollbackFencing> fencing_;
   std::optional<MetaCopier> meta_copier_;
   std::optional<NodeAddresses> addresses_;
-  std::atomic<bool> joined_{false};  // All these exist.
-  // That of a node that has never had an identity, until it has one. Otherwise 0.
+  std::atomic<bool> joined_{false};  // True once all the members above exist.
+  // The incarnation with which a node that has never had an identity waits to join. It is 0 once
+  // the node has an identity.
   std::atomic<std::uint64_t> waiting_incarnation_{0};
 
-  std::atomic<bool> serves_{false};  // From Serve() on.
-  std::optional<ClusterServices>
-      services_;  // Set by Serve(). Other threads ask rpc_.is_open() first.
+  std::atomic<bool> serves_{false};  // True from Serve() on.
+  // Serve() sets the services. Other threads check rpc_.is_open() before they use them.
+  std::optional<ClusterServices> services_;
 };
 
 }  // namespace quorate::cluster

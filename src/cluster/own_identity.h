@@ -1,4 +1,5 @@
-// OwnIdentity: what this node tells the others of itself. Safe from any thread.
+// OwnIdentity holds what this node reports about itself to the other nodes, such as its addresses,
+// certificate and versions. Safe from any thread.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +17,7 @@ namespace quorate::cluster {
 
 class OwnIdentity {
  public:
-  // All outlive it.
+  // All dependencies outlive the OwnIdentity.
   struct Deps {
     const NodeOptions& options;
     const LocalRecords& records;
@@ -31,26 +32,26 @@ class OwnIdentity {
 
   void SetPeerAddress(std::string address);
   void SetHttpAddress(std::string address);
-  // The fingerprint of the server's certificate.
+  // Sets the fingerprint of the server's certificate.
   void SetCertificate(std::string fingerprint);
-  // Older nodes are refused from now on.
+  // Sets the oldest cluster version that this node works at. Older nodes are refused from now on.
   void SetOldestVersion(std::uint32_t version);
 
   std::string peer_address() const;
   peer::Versions versions() const;
 
-  // These require that the node has joined a cluster.
+  // The next two functions require that the node has joined a cluster.
   peer::Identity ForPeers() const;
   Referral ForRequests() const;
-  // Writes it to the meta partition, unless that has it. Blocks.
+  // Writes this node's identity to the meta partition, unless the record there is current. Blocks.
   Status Announce();
 
  private:
   const Deps deps_;
-  mutable Mutex mutex_;  // Guards what follows.
+  mutable Mutex mutex_;  // The mutex guards the members below.
   std::string peer_address_ QUORATE_GUARDED_BY(mutex_);
   std::string http_address_ QUORATE_GUARDED_BY(mutex_);
-  std::string certificate_ QUORATE_GUARDED_BY(mutex_);  // Empty without TLS.
+  std::string certificate_ QUORATE_GUARDED_BY(mutex_);  // The fingerprint is empty without TLS.
   std::uint32_t oldest_version_ QUORATE_GUARDED_BY(mutex_) = peer::Versions().min;
 };
 

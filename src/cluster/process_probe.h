@@ -1,4 +1,5 @@
-// ProcessProbe lets one node ask the programs around all nodes to test or describe themselves. Questions and answers are opaque.
+// ProcessProbe lets one node ask the server programs of all nodes to test or describe themselves.
+// Questions and answers are opaque.
 //
 // Safe from any thread.
 #pragma once

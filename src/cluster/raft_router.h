@@ -18,7 +18,7 @@ namespace quorate::cluster {
 
 class RaftRouter {
  public:
-  // All outlive it.
+  // All dependencies outlive the RaftRouter.
   struct Deps {
     const PartitionRegistry& registry;
     RollbackDetector& rollback;
@@ -30,21 +30,22 @@ class RaftRouter {
   RaftRouter(const RaftRouter&) = delete;
   RaftRouter& operator=(const RaftRouter&) = delete;
 
-  // For messages that no open replica takes as they are.
+  // The helpers handle the messages that cannot simply be delivered to an open replica.
   struct Helpers {
     ReplicaProvisioner& provisioner;
     LaggingReplicas& lagging;
     ReplicaGc& gc;
   };
-  // Null: the node does not serve. Otherwise they outlive the connections.
+  // Sets the helpers, which must outlive the connections. Null means that the node does not serve.
   void SetHelpers(const Helpers* helpers) { helpers_ = helpers; }
 
-  // The leader of the meta partition writes to a replica that this node lacks.
+  // A MetaOffer reports that the leader of the meta partition has sent a message to a replica that
+  // this node lacks.
   struct MetaOffer {
     ReplicaId replica;
     ReplicaId from;
   };
-  // Calls `done` with the next one, under a lock.
+  // Calls `done` with the next MetaOffer. `done` runs under a lock.
   void ExpectMetaOffer(Callback<MetaOffer> done);
 
   void OnMessage(NodeId from, const std::string& bytes);

@@ -27,12 +27,13 @@ class Scrubber;
 class TaskGroup;
 class UnfinishedNames;
 
-// kInvalidArgument unless `branch` is a full name below refs/heads/ that clones can store.
+// Fails with kInvalidArgument unless `branch` is a full name below refs/heads/ that clones can
+// store.
 Status CheckDefaultBranch(const std::string& branch);
 
 class RepositoryManager {
  public:
-  // All outlive it.
+  // All dependencies outlive the RepositoryManager.
   struct Deps {
     const Metadata& metadata;
     const Membership& membership;
@@ -46,29 +47,42 @@ class RepositoryManager {
     ObjectTasks& object_tasks;
     Quotas& quotas;
     const Scrubber& scrubber;
-    TaskGroup& lookups;  // Node::Stop() waits for them.
-    OtherNodes* others;  // Null for a node that stands alone.
+    TaskGroup& lookups;  // Node::Stop() waits for these lookups.
+    OtherNodes* others;  // The pointer is null for a node that stands alone.
   };
 
   explicit RepositoryManager(const Deps& deps) : deps_(deps) {}
 
-  // Also by a former name, like all calls that take the name of an existing repository, except for Delete().
-  // kNotFound, kUnavailable (stopping), kCorruption (its replica is fenced), kResourceExhausted
-  // (too many are open, or too many wait for this one).
+  // Finds a repository and opens it. A former name works too, as in all calls that take the name of
+  // an existing repository, except for Delete().
+  //   kNotFound           there is no such repository
+  //   kUnavailable        the node is stopping
+  //   kCorruption         the replica is fenced
+  //   kResourceExhausted  too many repositories are open, or too many callers wait for this one
   void Find(const std::string& name, FindDone done);
-  // The repository if it is open and serves, at once; else null, and Find() knows more.
+  // Returns the repository at once if it is open and serves. Otherwise returns null, and the caller
+  // should use Find().
   std::shared_ptr<Repository> FindOpen(const std::string& name);
-  // The repository is usable when `done` gets it. kAlreadyExists (also for a former name, and while the old one is still
-  // being deleted), kInvalidArgument, kResourceExhausted (disk almost full), as above, and like Membership::CheckDisksServe().
+  // Creates a repository, which is usable when `done` gets it. Fails like Find(), like
+  // Membership::CheckDisksServe(), and with these codes:
+  //   kAlreadyExists      the name is in use, is a former name, or its repository is still being
+  //                       deleted
+  //   kInvalidArgument    the options are invalid
+  //   kResourceExhausted  the disk is almost full
   void Create(CreateRepositoryOptions options, FindDone done);
-  // The caller is done with a repository, and changed nothing. One that was created with
-  // `removed_if_unchanged`, that nothing has changed since, and that has no other user is removed;
-  // then `done` runs after that. If it has other users it is removed when they are gone, unless one
-  // of them changes it. Requests for its name that come meanwhile wait, and find none.
+  // Releases a repository that the caller has not changed. The repository is removed if it was
+  // created with `removed_if_unchanged`, is still unchanged, and has no other user. In that case
+  // `done` runs after the removal. If it has other users, it is removed when they are gone, unless
+  // one of them changes it. Requests for its name that arrive during the removal wait, and then
+  // find no repository.
   void ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done);
-  // Its name is free and its data gone when `done` runs. kNotFound. After another error it may be
-  // half gone: then nobody finds it any more, and deleting it again, or a restart, finishes that.
-  // kUnavailable: its group has no majority. kConflict: `meant` is given, and no longer has this name.
+  // Deletes a repository. Its name is free and its data is gone when `done` runs.
+  //   kNotFound     there is no such repository
+  //   kUnavailable  its group has no majority
+  //   kConflict     `meant` is given, and no longer has this name
+  //
+  // After an error other than kNotFound, the repository may be partly deleted. Lookups then no
+  // longer find it, and another Delete() or a restart finishes the deletion.
   void Delete(std::string name, Callback<Status> done,
               WithoutMajority without_majority = WithoutMajority::kRefuse,
               std::optional<PartitionId> meant = std::nullopt);
@@ -89,30 +103,36 @@ class RepositoryManager {
   // Frees a name that an unfinished fork, a hidden repository or a deletion occupies. Blocks.
   Status RemoveUnfinished(const std::string& name);
 
-  // In the order of names. What is being created or deleted is not among them.
+  // Lists the repositories in the order of their names, without those that are being created or
+  // deleted.
   Result<std::vector<RepositoryDescription>> List() const;
-  // The next `count` of them in the order of partitions, or fewer at the end.
+  // Returns the next `count` repositories of List() in the order of their partitions, or fewer at
+  // the end.
   std::vector<RepositoryDescription> ListAfter(PartitionId after, std::size_t count) const;
-  // Those that are open and led here. Does not keep them open.
+  // Lists the open repositories that this node leads. Does not keep them open.
   std::vector<LedRepository> ListLed() const;
-  // All that are open, with the newest entry that each has applied.
+  // Lists all open repositories, with the newest entry that each has applied.
   std::map<PartitionId, Lsn> ListOpen() const;
-  // The open repositories that may be in no node's ListLed(), because their leader is changing.
+  // Lists the open repositories that may be in no node's ListLed(), because their leader is
+  // changing.
   std::vector<PartitionId> ListElecting() const;
   // Returns at least the repositories that were closed since the last call with this cursor. A cursor begins at 0.
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor,
                                        Closings which = Closings::kLedHere) const;
-  // What this node has applied of a repository. Does not open it. kNotFound. Blocks.
+  // Reads the state that this node has applied of a repository, without opening it. Fails with
+  // kNotFound if there is none. Blocks.
   Result<StoredRepository> ReadStored(const std::string& name) const;
   Result<StoredRepository> ReadStored(PartitionId partition) const;
 
-  // Fails while pushes must be refused: a disk is almost full, or the cluster is being recovered. Cheap.
+  // Fails while pushes must be refused: a disk is almost full, or the cluster is being recovered.
+  // The check is cheap.
   Status CheckWritable() const;
-  // Also fails if too few voters of the repository have space.
+  // Works like CheckWritable(), but also fails if too few voters of the repository have space.
   Status CheckWritable(Repository& repository) const;
-  // Checks a write that only deletes so many references, and so may use a part of the disk's reserve.
+  // Checks a write that only deletes `references` references, and so may use a part of the disk's
+  // reserve.
   Status CheckMayDelete(std::size_t references) const;
-  // The bytes that may be written before pushes are refused. Blocks.
+  // Returns the number of bytes that may be written before pushes are refused. Blocks.
   std::uint64_t SpareBytes() const;
 
  private:

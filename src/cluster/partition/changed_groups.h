@@ -1,5 +1,6 @@
-// GroupChangeLog remembers which replicas of this node were closed or have got another size lately. Only an open replica
-// changes its members, so a reader that also asks about the open ones misses nothing.
+// GroupChangeLog records which replicas of this node were recently closed or have changed in size.
+// Only an open replica changes its members, so a reader that also asks about the open replicas
+// misses no change.
 //
 // Safe from any thread.
 #pragma once
@@ -16,13 +17,14 @@
 namespace quorate::cluster {
 
 struct ChangeCursor {
-  std::uint64_t run = 0;  // Random. Each start of a node begins a new log.
+  std::uint64_t run = 0;  // A random id of the log. Each start of a node begins a new log.
   std::uint64_t seen = 0;
 };
 
 struct ChangedGroups {
   ChangeCursor cursor{};
-  std::optional<std::set<PartitionId>> partitions{};  // Nothing: the log has dropped some.
+  // The changed partitions, or `nullopt` if the log has dropped some of them.
+  std::optional<std::set<PartitionId>> partitions{};
 };
 
 class GroupChangeLog {

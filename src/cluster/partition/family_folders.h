@@ -17,21 +17,24 @@
 namespace quorate::cluster {
 
 struct FolderSearch {
-  std::size_t count;                                         // At most.
-  std::function<bool(const std::string& folder)> is_useful;  // The folder need not exist.
+  std::size_t count;  // The maximum number of folders to return.
+  // Selects the folders to return. The folder that it gets need not exist.
+  std::function<bool(const std::string& folder)> is_useful;
 };
 
-// Returns the folders of its closest origins and forks, the closest first. They may be damaged, or go at any time. Blocks.
+// Returns the folders of the partition's closest origins and forks, the closest first. The folders
+// may be damaged, or disappear at any time. Blocks.
 std::vector<std::string> FindFamilyFolders(PartitionId partition, const Catalog& catalog,
                                            const LocalRecords& records, const DataDirectory& data,
                                            const FolderSearch& search);
 
-// Whether one of its closest origins and forks has no folder on this node. Blocks.
+// Returns whether one of the partition's closest origins and forks has no folder on this node.
+// Blocks.
 bool HasAbsentRelative(PartitionId partition, const Catalog& catalog, const LocalRecords& records,
                        const DataDirectory& data, env::FileSystem& files);
 
-// Returns the packs that the inventories of its closest origins and forks name, and that their folders lack. The
-// relatives may not have noticed that damage yet. Blocks.
+// Returns the packs that the inventories of the partition's closest origins and forks name, and
+// that their folders lack. The relatives may not have noticed that damage yet. Blocks.
 std::set<std::string> ListPacksLostByRelatives(PartitionId partition, const Catalog& catalog,
                                                const LocalRecords& records,
                                                const DataDirectory& data, const kv::Store& store,

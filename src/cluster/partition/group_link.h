@@ -1,4 +1,5 @@
-// GroupLink carries what one replica sends to the others of its group, over the links of its node.
+// GroupLink sends the messages and calls of one replica to the other members of its group, over the
+// links of its node.
 //
 // Safe from any thread.
 #pragma once
@@ -31,16 +32,19 @@ class TransferWindows;
 class GroupLink final : public raft::Transport, public txn::Peers {
  public:
   struct Members {
-    ReplicaId leader;  // 0 if unknown.
+    ReplicaId leader;  // The leader is 0 if it is unknown.
     std::vector<ReplicaId> voters;
     std::vector<ReplicaId> learners;
   };
 
-  // Runs a task that may block with the replica's objects, while the link lives. Null: the replica stops.
+  // Runs a task with the replica's objects while the link is alive. The task may block. It gets
+  // null if the replica is stopping.
   using WithObjects = std::function<void(Callback<const objects::ObjectStore*>)>;
 
-  // `links` and `windows` outlive it. `members` returns the group's, and `durable` is RollbackDetector::durable(). `on_send` gets
-  // each message of the engine, and nothing for a forwarded commit. Any thread.
+  // `links` and `windows` must outlive the GroupLink. `members` returns the members of the group,
+  // and `durable` is RollbackDetector::durable(). `on_send` gets each message of the Raft engine,
+  // and an empty string for a forwarded commit or for shared packs. The callbacks may run on any
+  // thread.
   GroupLink(PartitionId partition, ReplicaId self, peer::Links& links, TransferWindows& windows,
             WithObjects with_objects, std::function<Members()> members,
             std::function<std::uint64_t()> durable, std::function<void(std::string_view)> on_send)
@@ -58,11 +62,12 @@ class GroupLink final : public raft::Transport, public txn::Peers {
               Callback<Result<std::string>> done) override;
   std::uint64_t CountDetours() const override { return links_.CountDetours(); }
   void Share(std::vector<objects::PackRecord> packs, Callback<Status> done) override;
-  // Asks the other voters to copy what has arrived of an LFS file, and waits for none.
+  // Asks the other voters to copy the part of an LFS file that has arrived. Does not wait for them.
   void ShareArriving(const Sha256Digest& id);
-  // Like Share(), for an LFS file that has its record. The members replace their copies unless those are intact.
+  // Works like Share(), but for an LFS file that already has its record. The members replace their
+  // copies unless those are intact.
   void ShareRepaired(const Sha256Digest& id, Callback<Status> done);
-  // At each tick of the group, so that Share() stops waiting for a former leader.
+  // Must be called at each tick of the group, so that Share() stops waiting for a former leader.
   void Tick();
 
   HeartbeatRepeater& heartbeats() { return heartbeats_; }
@@ -71,7 +76,7 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   void SendOn(peer::Channel channel, raft::Message message);
   struct Copying {
     std::shared_ptr<PackCopies> copies;
-    std::vector<ReplicaId> voters;  // Without this replica.
+    std::vector<ReplicaId> voters;  // The voters other than this replica.
   };
   Copying AwaitMajority(std::function<void(NodeId)> ask_learner, Callback<Status> done);
   bool IsFirstOrder(const Sha256Digest& digest);
@@ -87,9 +92,10 @@ class GroupLink final : public raft::Transport, public txn::Peers {
   HeartbeatRepeater heartbeats_{std::bind_front(&GroupLink::SendOn, this, peer::Channel::kControl)};
 
   Mutex mutex_;
-  std::vector<std::weak_ptr<PackCopies>> copies_
-      QUORATE_GUARDED_BY(mutex_);                                 // Their calls own them.
-  std::vector<Sha256Digest> ordered_ QUORATE_GUARDED_BY(mutex_);  // The latest ones.
+  // The running copies. The calls to the voters own them.
+  std::vector<std::weak_ptr<PackCopies>> copies_ QUORATE_GUARDED_BY(mutex_);
+  // The digests of the latest orders to copy.
+  std::vector<Sha256Digest> ordered_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

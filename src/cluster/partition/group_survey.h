@@ -1,7 +1,8 @@
-// GroupSurvey gathers what the nodes that can be reached know of all groups: who their members are, and
-// who leads them. No node has a replica of every group, and the catalog's descriptors may be old.
+// GroupSurvey collects the members and the leader of each group from all reachable nodes. A survey
+// is needed because no node has a replica of every group, and the catalog's descriptors may be out
+// of date.
 //
-// Safe from any thread. Everything blocks.
+// Safe from any thread. All calls block.
 #pragma once
 
 #include <algorithm>
@@ -28,18 +29,22 @@
 
 namespace quorate::cluster {
 
-// A group, as one of its replicas knows it. A node without a replica reports only `too_large_for`.
+// Describes a group as one of its replicas knows it. A node without a replica reports only
+// `too_large_for`.
 struct SurveyedGroup {
   PartitionId partition;
   std::vector<NodeId> voters{};
   std::vector<NodeId> learners{};
-  NodeId leader{};  // That runs; 0 if the group has none.
-  Lsn known_at{};   // Of reports about one group, that with the highest one has the members.
-  std::uint64_t bytes = 0;    // Of its largest replica. 0 if all are small.
-  std::uint64_t shared = 0;   // The part of them that a node with relatives stores only once.
-  PartitionId family{};       // Catalog::FindFirstOrigin(), if it shares anything.
+  NodeId leader{};  // The running leader, or 0 if the group has none.
+  // Among the reports about one group, the one with the highest `known_at` supplies the members.
+  Lsn known_at{};
+  // The size of the group's largest replica, or 0 if all replicas are small.
+  std::uint64_t bytes = 0;
+  // The part of `bytes` that a node with related repositories stores only once.
+  std::uint64_t shared = 0;
+  PartitionId family{};  // The result of Catalog::FindFirstOrigin(), if the group shares any bytes.
   NodeId too_large_for{};     // A node that has given up its copy for lack of space.
-  bool leader_stays = false;  // Balancer does not move its leadership.
+  bool leader_stays = false;  // True if Balancer must not move the group's leadership.
 
   bool HasMember(NodeId node) const {
     return std::ranges::find(voters, node) != voters.end() ||
@@ -49,21 +54,22 @@ struct SurveyedGroup {
 
 using Groups = std::map<PartitionId, SurveyedGroup>;
 
-// The nodes of the voters. In a joint configuration the group still needs those that leave, so they count.
+// Returns the nodes of the voters. In a joint configuration the group still needs the outgoing
+// voters, so they are included.
 std::vector<NodeId> DecidingNodes(const consensus::ConfState& members);
 
-// Adds what another node reports.
+// Adds the reports of another node to `groups`.
 void MergeReports(std::vector<SurveyedGroup> reports, Groups& groups);
 
-// kConflict: most voters of a group that has a member on `node` are not `alive`. Its members could not be
-// changed, and if `node` were given up, the group could never decide again. `group` names it in the
-// message.
+// Returns kConflict if the group has a member on `node` and most of its voters are not `alive`. The
+// members of such a group cannot be changed, and if `node` were given up, the group could never
+// commit again. `group` names the group in the error message.
 Status CheckCanLose(const SurveyedGroup& report, const std::string& group, NodeId node,
                     const std::vector<NodeId>& alive);
 
 class GroupSurvey {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the GroupSurvey.
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
@@ -80,20 +86,21 @@ class GroupSurvey {
   GroupSurvey(const GroupSurvey&) = delete;
   GroupSurvey& operator=(const GroupSurvey&) = delete;
 
-  // A group is missing if none of its replicas can be reached.
+  // Surveys all groups. The result lacks a group if none of its replicas can be reached.
   Groups Ask() const;
   Groups AskAbout(const std::set<PartitionId>& partitions) const;
-  // Asks this node and `nodes`. kUnavailable: one of them has not answered.
+  // Asks this node and `nodes`. Returns kUnavailable if one of them has not answered.
   Result<Groups> AskEach(const std::vector<NodeId>& nodes,
                          const std::vector<PartitionId>& ascending) const;
 
-  // The groups that are open anywhere, or have changed since the last call with these cursors. Nothing: any may have.
+  // AskWhichChanged() returns the groups that are open on any node, or have changed since the last
+  // call with these cursors. It returns `nullopt` if any group may have changed.
   using Cursors = std::map<NodeId, ChangeCursor>;
   std::optional<std::set<PartitionId>> AskWhichChanged(Cursors& cursors) const;
-  // These replicas of this node were closed, or have another size.
+  // Records that these replicas of this node were closed or have changed in size.
   void NoteChanged(const std::vector<PartitionId>& partitions) { changes_.Add(partitions); }
 
-  // Of every group, as above.
+  // Applies the free function CheckCanLose() to every group.
   Status CheckCanLose(NodeId node) const;
 
   // Answers the calls of other nodes from now on.

@@ -1,8 +1,10 @@
-// HeartbeatRepeater speaks for a replica whose strand is busy, as it is while the engine copies a large entry.
+// HeartbeatRepeater sends heartbeats on behalf of a replica whose strand is busy, for example while
+// the Raft engine copies a large entry.
 //
-// It sends the replica's last heartbeats, or its last answer to one, again. That is always safe, because a network may
-// repeat any message: an old answer confirms no new read. It gives up after some seconds, so that the group replaces a
-// leader whose strand hangs. Safe from any thread.
+// It resends the replica's last heartbeats, or its last answer to a heartbeat. Resending is always
+// safe, because a network may repeat any message: an old answer confirms no new read. The repeater
+// gives up after some seconds, so that the group replaces a leader whose strand hangs. Safe from
+// any thread.
 #pragma once
 
 #include <functional>
@@ -20,23 +22,25 @@ class HeartbeatRepeater {
   // `send` must neither block nor call this object.
   explicit HeartbeatRepeater(std::function<void(raft::Message)> send) : send_(std::move(send)) {}
 
-  // The replica sends this heartbeat, or this answer to one.
+  // Records a heartbeat, or an answer to a heartbeat, that the replica is sending.
   void Remember(const raft::Message& message, bool is_answer);
-  // A tick is about to be posted to the strand. Repeats the messages if earlier ticks have not run.
+  // Is called before a tick is posted to the strand. Resends the messages if earlier ticks have not
+  // run yet.
   void OnTickDue();
-  // The strand runs a tick. No repetition is sent after this returns, until the strand is late again.
+  // Is called when the strand runs a tick. After this call returns, no message is resent until the
+  // strand is late again.
   void OnTickRun(ReplicaId leader);
 
  private:
   struct Last {
     raft::Message message;
-    ReplicaId leader;  // That the message stands for.
+    ReplicaId leader;  // The leader whose leadership the message asserts or confirms.
     int age_ticks = 0;
   };
 
   const std::function<void(raft::Message)> send_;
   Mutex mutex_;
-  std::map<ReplicaId, Last> last_ QUORATE_GUARDED_BY(mutex_);  // By the receiver.
+  std::map<ReplicaId, Last> last_ QUORATE_GUARDED_BY(mutex_);  // The last message to each receiver.
   int late_ticks_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 

@@ -1,4 +1,5 @@
-// How pruning ends the references of held objects (git/rules/held_refs.h). All functions block.
+// Pruning uses these functions to delete the references of held objects (git/rules/held_refs.h).
+// All functions block.
 #pragma once
 
 #include "base/ids.h"

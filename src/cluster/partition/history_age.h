@@ -1,6 +1,7 @@
-// Which changes of a repository are old. The times in its entries play no part, because a wrong clock may have written them.
-// The only evidence is a stamp: "the entries up to N existed at the running time T" (meta/running_time.h). A stamp is made
-// after its entries, so it can only make them look younger.
+// These functions decide which changes of a repository are old. They ignore the times in log
+// entries, because a wrong clock may have written them. The only evidence is a stamp: "the entries
+// up to N existed at the running time T" (meta/running_time.h). A stamp is made after its entries,
+// so it can only make them look younger.
 //
 // All functions block.
 #pragma once
@@ -24,63 +25,67 @@
 
 namespace quorate::cluster {
 
-// The key `prune/last` of a partition. Every replica can tell from it when the next pruning is due.
+// The value of the key `prune/last` of a partition. Every replica can compute from it when the next
+// pruning is due.
 struct PruneRecord {
   struct Stamp {
     Lsn lsn{};
     std::chrono::microseconds at{};
   };
-  // What the last automatic pruning has found. All zero: there was none.
+  // The result of the last automatic pruning. All fields are zero if no pruning has run.
   struct Run {
     std::chrono::microseconds unix_time{};
-    std::chrono::microseconds at{};  // The running time.
+    std::chrono::microseconds at{};  // The running time of the pruning.
     Lsn done{};  // The changes up to here were old, and no consumer needed them.
   };
   static constexpr std::size_t kStampsMax = 64;
 
-  // Beyond kStampsMax, the two closest stamps become one.
+  // Adds a stamp. If there are more than kStampsMax, merges the two closest stamps.
   void Add(const Stamp& stamp);
-  // The first stamp that covers an entry.
+  // Returns the first stamp that covers the entry `lsn`.
   std::optional<Stamp> FindStampOf(Lsn lsn) const;
-  // The last entry that existed at a running time, or 0.
+  // Returns the last entry that is known to have existed at the running time `time`, or 0.
   Lsn FindLastAt(std::chrono::microseconds time) const;
 
   Run last{};
-  std::vector<Stamp> stamps{};  // Both members ascend.
+  std::vector<Stamp> stamps{};  // The stamps ascend in both `lsn` and `at`.
 };
 
-// Leaves out the running times of another RunningTime::epoch(). A record that cannot be decoded counts as none.
+// Reads the record, and omits running times that belong to another RunningTime::epoch(). A record
+// that cannot be decoded counts as missing.
 Result<PruneRecord> ReadPruneRecord(const txn::Snapshot& snapshot, std::string_view epoch);
 
-// The entries up to the result are at least `age` old.
+// Returns the position up to which all entries are at least `age` old.
 Result<Lsn> FindLastOld(const txn::Snapshot& snapshot, const RunningTime& time,
                         std::chrono::microseconds age);
-// The first change that needs a stamp to become old.
+// Returns the first change that needs a stamp before it can become old.
 Result<std::optional<Lsn>> FindUnstamped(const txn::Snapshot& snapshot, const PruneRecord& record);
 
-// These two fail like a commit. They do nothing unless RunningTime::ages_data().
+// StampChanges() and RecordPruning() fail like a commit. They do nothing unless
+// RunningTime::ages_data() is true.
 
-// Stamps the changes so far, unless they have their stamp.
+// Stamps all changes so far, unless a stamp already covers them.
 Status StampChanges(txn::TransactionManager& transactions, RunningTime& time);
 Status RecordPruning(txn::TransactionManager& transactions, const RunningTime& time,
                      const PruneRecord::Run& run);
 
-// Tells the LFS files of one snapshot that were added up to an entry.
+// OldLfsFiles identifies the LFS files of one snapshot that were added up to a given entry.
 class OldLfsFiles {
  public:
   static Result<OldLfsFiles> Find(const txn::Snapshot& snapshot, Lsn last_old);
-  // Later ones too.
+  // Returns a set that contains every file, including files that are added later.
   static OldLfsFiles All();
 
-  // Also for a later snapshot: a file that was uploaded again is not old.
+  // Returns whether the file is old. `file` may come from a later snapshot: a file that was
+  // uploaded again is not old.
   bool Contains(const txn::LfsFile& file) const;
 
  private:
   bool has_all_ = false;
-  std::map<Sha256Digest, std::int64_t> added_;  // The times in their records.
+  std::map<Sha256Digest, std::int64_t> added_;  // The time in each file's record.
 };
 
-// Takes from `ids` the LFS files that entries after `lsn` have added.
+// Removes from `ids` the LFS files that entries after `lsn` have added.
 Status SpareLfsFilesAfter(const txn::Snapshot& snapshot, Lsn lsn, std::set<Sha256Digest>& ids);
 
 }  // namespace quorate::cluster

@@ -7,15 +7,17 @@
 //   it leaves             its group is about to remove it, and running requests should end before that
 //   it is damaged         it lacks objects, and another replica takes its requests
 //
-// An intact leader never lags, whatever a former one has told it. No other node would do its work, such as archiving.
+// An intact leader never lags, whatever a former leader has sent it, because no other node would do
+// its work, such as archiving.
 //
-// A resting replica drops what its leader sends, as a network may, so the log does not fill the rest of the disk. It
-// still votes. The leader sees a member that is away, and keeps no log for it.
+// A resting replica drops the messages of its leader, as a network may, so the log does not fill
+// the rest of the disk. It still votes. The leader sees a member that is away, and keeps no log for
+// it.
 //
 // A read may have begun here before the replica lagged. If the replica rests or waits for a copy, the entries that the
 // read needs will not come, so it fails at the next dropped message or offer.
 //
-// Safe from any thread. Nothing blocks. Lags() and Drops() take no lock while all replicas keep up.
+// Safe from any thread. No call blocks. Lags() and Drops() take no lock while all replicas keep up.
 #pragma once
 
 #include <atomic>
@@ -39,7 +41,7 @@ namespace quorate::cluster {
 
 class LaggingReplicas {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the LaggingReplicas.
   struct Deps {
     NodeId self;
     const env::Clock& clock;
@@ -52,38 +54,46 @@ class LaggingReplicas {
   explicit LaggingReplicas(const Deps& deps) : deps_(deps) {}
 
   bool Lags(PartitionId partition) const;
-  // Whether the replica rests.
+  // Returns whether the replica rests because the disk has no space for it.
   bool PausesForSpace(const Partition& partition) const;
-  // Whether the open replica must not get this message of the engine.
+  // Returns whether this Raft message must be dropped instead of being delivered to the open
+  // replica.
   bool Drops(Partition& partition, std::string_view message);
 
-  // The leader has offered a copy. It repeats that until the replica has one.
+  // Records that the leader has offered a copy. The leader repeats the offer until the replica has
+  // a copy.
   void NoteOffer(PartitionId partition);
   void NoteCopied(PartitionId partition);
   void NoteDamaged(PartitionId partition, bool damaged);
-  // No other node has taken a request. A damaged replica serves what it can for a while.
+  // Records that no other node has accepted a request. A damaged replica then serves what it can
+  // for a while.
   void NoteNoOtherServes(PartitionId partition);
-  // The leader is about to remove the replica, and repeats that until it has. Returns since how long.
+  // Records that the leader is about to remove the replica. The leader repeats this notice until
+  // the removal is done. Returns the time since the first notice.
   std::chrono::nanoseconds NoteLeaving(PartitionId partition);
-  // The election that wakes the group again is no sign of a fault.
+  // Records that the group falls asleep, so that the election that wakes it is not taken for a
+  // fault.
   void NoteAsleep(PartitionId partition);
-  // A copy of so many bytes did not fit. 0: it may fit now.
+  // Records that a copy of `bytes` bytes did not fit on the disk. A value of 0 means that it may
+  // fit now.
   void NoteTooLarge(PartitionId partition, std::uint64_t bytes);
-  // Whether it still does not.
+  // Returns whether the copy that NoteTooLarge() has recorded still does not fit.
   bool IsTooLarge(PartitionId partition) const;
-  // What a copy may still write. It may use half of the reserve if the group can answer no read without this replica.
+  // Returns the bytes that a copy may still write. A copy may use half of the disk's reserve if the
+  // group can answer no read without this replica.
   std::uint64_t SpaceForCopy(PartitionId partition) const;
   bool MayCopy(PartitionId partition) const;
-  // The copy of this one partition may use half of the reserve too, because it should be smaller than the resting replica
-  // (ReplicaShrinker). 0: none.
+  // Lets the copy of this one partition use half of the reserve too, because the copy should be
+  // smaller than the resting replica (ReplicaShrinker). A value of 0 selects no partition.
   void SetShrinking(PartitionId partition) { shrinking_ = partition; }
-  // Whether only that allows the finished copy, so that it must free more than it has taken.
+  // Returns whether only SetShrinking() permits the finished copy. The copy must then free more
+  // space than it has taken.
   bool MustShrink(PartitionId partition) const;
 
-  // kResourceExhausted: a majority of the group would need a voter whose disk is full.
+  // Returns kResourceExhausted if a majority of the group would need a voter whose disk is full.
   Status CheckMajorityHasSpace(const txn::TransactionManager& group) const;
 
-  // Now and then. Forgets what has ended.
+  // Forgets the lags that have ended. Must be called periodically.
   void Expire();
 
  private:
@@ -103,9 +113,11 @@ class LaggingReplicas {
     std::chrono::nanoseconds needed_until{0};
     std::chrono::nanoseconds leaves_since{0};
     std::chrono::nanoseconds leaves_until{0};
-    bool leaves_unopened = false;  // A running copy would open the replica that leaves.
+    // True if the leaving replica was closed at the last notice. A running copy would open it.
+    bool leaves_unopened = false;
     bool damaged = false;
-    std::chrono::nanoseconds serves_until{0};  // Although it is damaged.
+    // Until this time the replica serves although it is damaged.
+    std::chrono::nanoseconds serves_until{0};
     std::uint64_t too_large = 0;
     std::chrono::nanoseconds too_large_at{0};
   };
@@ -120,7 +132,7 @@ class LaggingReplicas {
 
   const Deps deps_;
   std::atomic<PartitionId> shrinking_{};
-  std::atomic<bool> any_{false};  // lags_ is not empty.
+  std::atomic<bool> any_{false};  // True if lags_ is not empty.
   mutable Mutex mutex_;
   std::map<PartitionId, Lag> lags_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -1,4 +1,5 @@
-// Removes the records of LFS files by entries of the log. Each replica removes the bytes later (objects::LfsStore::Sweep()).
+// These functions remove the records of LFS files through log entries. Each replica removes the
+// bytes later (objects::LfsStore::Sweep()).
 #pragma once
 
 #include <functional>
@@ -14,26 +15,28 @@
 
 namespace quorate::cluster {
 
-// Asks the second witness. If that refuses, it calls `still_holds`, and returns false if a later push was the reason.
+// Asks the second witness to confirm a removal. If the witness refuses, the function calls
+// `still_holds`, and returns false if a later push was the reason.
 using ConfirmLfsRemoval = std::function<Result<bool>(
     const std::set<Sha256Digest>& ids, const std::function<Result<bool>()>& still_holds)>;
 
-// These block, add their results to `report`, and work on every replica.
+// The functions below block, add their results to `report`, and work on every replica.
 
-// Removes those of `candidates` that no blob of `objects` points to, unless `retention` keeps them for their age or for
-// the archive. Null stands for all files. REQUIRES: the packs of `objects` are not joined meanwhile.
-//   kUnavailable   try again later
+// Removes the files in `candidates` that no blob of `objects` points to, unless `retention` keeps
+// them because of their age or for the archive. If `candidates` is null, all files are candidates.
+// Returns kUnavailable if the caller should try again later.
+// REQUIRES: `objects` is not repacked during the call.
 Status PruneLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
                      const std::set<Sha256Digest>* candidates, const Retention& retention,
                      const ConfirmLfsRemoval& confirm, const std::stop_token& cancelled,
                      PruneReport& report);
 
-// Notes in `report` the pointers to these files that a reference reaches.
+// Adds to `report` the pointers to these files that are reachable from a reference.
 Status FindReachedLfsFiles(txn::TransactionManager& transactions, objects::ObjectStore& objects,
                            const std::vector<Sha256Digest>& ids, const std::stop_token& cancelled,
                            PruneReport& report);
 
-// Removes these files, whatever points to them. Those that do not exist are left out.
+// Removes these files, even if pointers to them exist. Skips files that do not exist.
 Status PurgeLfsFiles(txn::TransactionManager& transactions, const std::vector<Sha256Digest>& ids,
                      PruneReport& report);
 

@@ -1,4 +1,5 @@
-// ObjectSyncer: makes applied objects durable now and then, so that the logs can let go of them.
+// ObjectSyncer periodically makes applied objects durable, so that the logs can drop the entries
+// that contain them.
 //
 // One sync of each whole file system serves all partitions, instead of an fsync per pack.
 #pragma once
@@ -21,19 +22,19 @@
 namespace quorate::cluster {
 
 struct ObjectSyncerOptions {
-  Volumes& volumes;  // They are synced.
+  Volumes& volumes;  // The volumes to sync.
   std::chrono::nanoseconds interval = std::chrono::seconds(5);
-  std::size_t bytes =
-      64 << 20;  // Of log appended since the last round: then a round begins at once.
+  // A round begins at once when this many bytes were appended to the logs since the last round.
+  std::size_t bytes = 64 << 20;
 };
 
 // Rounds run one at a time on a strand of the storage pool. NoteAppended() is safe from any thread.
 class ObjectSyncer {
  public:
-  // The partitions that are open.
+  // Returns the open partitions.
   using Partitions = std::function<std::vector<std::shared_ptr<Partition>>()>;
 
-  // `env` and `closed` outlive it.
+  // `env` and `closed` must outlive the ObjectSyncer.
   ObjectSyncer(ObjectSyncerOptions options, const NodeEnv& env, Partitions partitions,
                UnsyncedPartitions& closed);
   ~ObjectSyncer();
@@ -46,11 +47,11 @@ class ObjectSyncer {
 
   void NoteAppended(std::size_t bytes);
 
-  // Runs a round. Blocks; not on a thread of the pools.
+  // Runs a round. Blocks, and must not be called on a thread of the pools.
   void SyncNow();
 
-  // When nobody appends any more. Blocks; not on a thread of the pools. Once, whether started or
-  // not.
+  // Must be called exactly once, after the last append, even if Start() was not called. Blocks, and
+  // must not be called on a thread of the pools.
   void Stop();
 
  private:
@@ -65,8 +66,8 @@ class ObjectSyncer {
   env::Counter& rounds_;
   const std::unique_ptr<env::Strand> strand_;
 
-  std::atomic<std::size_t> appended_bytes_{0};  // Since the last round.
-  std::atomic<bool> round_posted_{false};       // By NoteAppended().
+  std::atomic<std::size_t> appended_bytes_{0};  // The bytes appended since the last round.
+  std::atomic<bool> round_posted_{false};       // True if NoteAppended() has posted a round.
   std::unique_ptr<env::Timer> timer_ QUORATE_GUARDED_BY(*strand_);
   bool stopping_ QUORATE_GUARDED_BY(*strand_) = false;
 };

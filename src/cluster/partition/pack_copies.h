@@ -1,7 +1,8 @@
 // PackCopies counts the voters that have taken the packs of one transaction.
 //
-// The present leader must be among them, because it would otherwise copy the packs while the transaction waits. A former
-// leader need not: it may have handed over because its disk hangs.
+// The present leader must be among them, because it would otherwise copy the packs while the
+// transaction waits. A former leader need not be among them: it may have handed over because its
+// disk hangs.
 //
 // Safe from any thread.
 #pragma once
@@ -23,7 +24,8 @@ class PackCopies {
   // `needed` of the voters in `asked` must take the packs. `done` runs once, inside one of the calls below.
   PackCopies(const std::vector<ReplicaId>& asked, std::size_t needed, Callback<Status> done);
 
-  // At once, and then at each tick of the group. `leader` is 0 if unknown. Returns whether `done` has run.
+  // Must be called right after construction, and then at each tick of the group. `leader` is 0 if
+  // it is unknown. Returns whether `done` has run.
   bool Tick(ReplicaId leader);
   void Answered(ReplicaId voter, const Status& taken);
 

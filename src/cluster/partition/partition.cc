@@ -368,7 +368,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
   }
   const bool was_counted = HasUsageCounter();
   if (options.everything && (was_counted || objects_->has_dropped()) && has_others()) {
-    // Packs that the log names cannot be joined. They keep removed objects, and a quota counts their duplicate ones.
+    // Packs that the log names cannot be repacked. They keep removed objects, and a quota counts their duplicate ones.
     env::Retry retry({.pause = std::chrono::milliseconds(50), .timeout = std::chrono::seconds(3)});
     do {
       transactions_->ForgetLog();
@@ -423,7 +423,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
   return report;
 }
 
-// Its snapshot ends here: joining packs may take long, and purged bytes stay on the disk while one is held.
+// The snapshot ends here: a repack may take long, and purged bytes stay on the disk while a snapshot is held.
 Result<std::vector<git::ObjectId>> Partition::ListTips() const {
   std::vector<git::ObjectId> tips;
   const txn::Snapshot snapshot = QUORATE_TRY(transactions_->LocalSnapshot());
@@ -450,7 +450,8 @@ void Partition::UpdateMetrics() {
 void Partition::EndRepacking() {
   const MutexLock lock(repack_mutex_);  // A repack ends soon.
   if (objects_ != nullptr && !transactions_->status().fenced) {
-    static_cast<void>(objects_->RemoveReplacedPacks());  // A later repack joins those that stay.
+    static_cast<void>(
+        objects_->RemoveReplacedPacks());  // A later repack merges the packs that stay.
   }
 }
 

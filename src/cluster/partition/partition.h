@@ -4,12 +4,12 @@
 //   core strand      TransactionManager's sequencing, raft::Replica or log::LocalLog
 //   storage strand   apply
 //
-// partition_group.cc has what it does as a member of a group on several nodes, and partition_quiescence.cc how an idle group
-// does without heartbeats.
+// partition_group.cc implements its work as a member of a group on several nodes.
+// partition_quiescence.cc lets an idle group stop its heartbeats.
 //
-// Its users share ownership. The node calls Stop() once; later calls of other users return errors.
-// The last user may release it on any thread. Its parts are destroyed on the storage pool, after the
-// tasks that its users have posted.
+// The users of a Partition share its ownership. The node calls Stop() once; later calls of other
+// users return errors. The last user may release it on any thread. Its parts are destroyed on the
+// storage pool, after the tasks that its users have posted.
 #pragma once
 
 #include <atomic>
@@ -48,9 +48,10 @@
 namespace quorate::cluster {
 
 inline constexpr RepositoryId kFirstRepository{1};  // The only repository of a partition.
-// A key of a partition that is there while a repository is brought back: it has objects that no reference needs yet.
+// A partition has this key while its repository is being restored. The repository then has objects
+// that no reference needs yet.
 inline constexpr std::string_view kRestoreKey = "restore/active";
-// A key of a partition whose repository was deleted. None is created there again.
+// A partition has this key after its repository was deleted. No repository is created in it again.
 inline constexpr std::string_view kRemovedKey = "removed";
 
 struct Retention;
@@ -64,42 +65,48 @@ struct PartitionOptions {
   PartitionId id;
   StorageId storage_id{};
   LogMode log_mode = LogMode::kRaft;
-  std::string root{};  // Where its objects are; empty for a partition without (meta).
+  // The folder of the partition's objects. It is empty for the meta partition, which has none.
+  std::string root{};
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   objects::ObjectStoreOptions objects{};
   txn::TransactionManagerOptions transactions{};
-  std::function<void(std::size_t)> on_appended{};  // Bytes of every entry; on the core strand.
-  std::function<std::uint64_t()>
-      spare_bytes{};  // What housekeeping and copies may write; null: any number.
-  // What the erasure of removed objects may write, as of the last call of `spare_bytes`; null: the same.
+  // Is called on the core strand with the size in bytes of each appended entry.
+  std::function<void(std::size_t)> on_appended{};
+  // Returns the bytes that housekeeping and copies may write. If it is null, there is no limit.
+  std::function<std::uint64_t()> spare_bytes{};
+  // Returns the bytes that the erasure of removed objects may write, as of the last call of
+  // `spare_bytes`. If it is null, the limit of `spare_bytes` applies.
   std::function<std::uint64_t()> spare_bytes_in_need{};
-  // Quotas::LimitsOf(); null: none.
+  // Calls Quotas::LimitsOf(). If it is null, there are no limits.
   std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};
-  // Without spare bytes: whether the group cannot do without this replica, so that it may use the disk's reserve.
+  // Is asked when no spare bytes are left. Returns whether the group needs this replica, which may
+  // then use the disk's reserve.
   std::function<bool(PartitionId)> may_use_reserve{};
   bool may_quiesce = false;
-  Lsn installed{};               // TransactionManagerDeps::objects_installed
-  peer::Links* links = nullptr;  // To the nodes of other members. Null: the group never has any.
-  std::function<std::uint64_t()> durable{};  // RollbackDetector::durable(). Set if there are links.
-  // This replica lacks entries that `leader` has dropped: it must copy the state from there. Any
-  // thread; must not block.
+  Lsn installed{};  // See TransactionManagerDeps::objects_installed.
+  // The links to the nodes of other members, or null if the group never has other members.
+  peer::Links* links = nullptr;
+  // Calls RollbackDetector::durable(). It must be set if `links` is set.
+  std::function<std::uint64_t()> durable{};
+  // Is called when this replica lacks entries that `leader` has dropped, and so must copy the
+  // leader's state. It runs on any thread and must not block.
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
-  OnFinding on_finding{};  // May be null.
-  // FindFamilyFolders(). Not called after Stop() has ended.
+  OnFinding on_finding{};  // Receives findings about damage. It may be null.
+  // Calls FindFamilyFolders(). It is not called after Stop() has ended.
   std::function<std::vector<std::string>()> list_relatives = [] {
     return std::vector<std::string>();
   };
-  // ListPacksLostByRelatives(). Not called after Stop() has ended.
+  // Calls ListPacksLostByRelatives(). It is not called after Stop() has ended.
   std::function<std::set<std::string>()> list_packs_lost_by_relatives = [] {
     return std::set<std::string>();
   };
-  std::function<bool()> has_absent_relative = [] {
-    return false;
-  };                                      // HasAbsentRelative(), likewise.
-  PartitionRegistry* registry = nullptr;  // Has it while it runs. May be null.
-  txn::KeyObserver on_keys{};             // txn::TransactionManagerDeps::on_keys
-  // Once requested, callers that wait for the partition to open, lead or apply get kUnavailable,
-  // now and later, and no transaction begins. Stop() must still be called.
+  // Calls HasAbsentRelative(). It is not called after Stop() has ended.
+  std::function<bool()> has_absent_relative = [] { return false; };
+  // The registry lists the partition while it runs. It may be null.
+  PartitionRegistry* registry = nullptr;
+  txn::KeyObserver on_keys{};  // See txn::TransactionManagerDeps::on_keys.
+  // Once a stop is requested on this token, callers that wait for the partition to open, lead or
+  // apply get kUnavailable, now and later, and no transaction begins. Stop() must still be called.
   std::stop_token give_up{};
 };
 
@@ -107,8 +114,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
  public:
   using OpenDone = Callback<Result<std::shared_ptr<Partition>>>;
 
-  // Writes the first records of a new group with these voters, of which `self` is this node's, with
-  // a sync. Every member writes the same. Blocks. Has no effect if they exist.
+  // Writes and syncs the first records of a new group with these voters. `self` is the voter on
+  // this node. Every member writes the same records. Has no effect if the records exist. Blocks.
   static Status Bootstrap(PartitionId id, ReplicaId self, const std::vector<ReplicaId>& voters,
                           log::LogStore& logs, env::Random& random);
 
@@ -130,105 +137,120 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   git::ObjectFormat format() const { return options_.format; }
   ReplicaId replica() const { return replica_; }
 
-  // Any thread.
+  // The transaction manager may be used from any thread.
   txn::TransactionManager& transactions() { return *transactions_; }
   const txn::TransactionManager& transactions() const { return *transactions_; }
   bool has_objects() const { return objects_ != nullptr; }
   objects::ObjectStore& objects() { return *objects_; }  // REQUIRES: has_objects().
-  // Whether other nodes have replicas of it, or voted in its group when it was opened.
+  // Returns whether other nodes have replicas of the partition, or were voters of its group when it
+  // was opened.
   bool has_others() const;
-  // Whether this replica has applied the deletion of its repository.
+  // Returns whether this replica has applied the deletion of its repository.
   bool is_deleted() const { return deleted_; }
-  // Any thread. This replica stops because a check has found damage in it, and has found another replica intact.
+  // Records that this replica stops because a check has found it damaged and another replica
+  // intact. Safe from any thread.
   void NoteFailedCheck() { failed_check_ = true; }
   bool has_failed_check() const { return failed_check_; }
 
-  // Any thread. Writes its objects to files. After a sync that begins later, the objects of all
-  // entries up to the result are durable, once this entry is applied. Blocks.
+  // Writes the partition's objects to files, and returns a log position. The objects of all entries
+  // up to that position are durable once that entry is applied and a sync that began after this
+  // call has ended. Safe from any thread. Blocks.
   Result<Lsn> FlushObjects();
 
-  // Any thread. Joins packs: objects::ObjectStore::Repack(), with the references as they are. Callers
-  // run one after the other. Blocks, for minutes with a large repository.
+  // Calls objects::ObjectStore::Repack() with the current references. Safe from any thread.
+  // Concurrent calls run one after the other. Blocks, for minutes with a large repository.
   //   kUnavailable   the partition stops, or it was closed and opened again since the last sync
   //   kCancelled     `options.cancelled` was requested, or the partition stops
   Result<objects::RepackReport> RepackObjects(RepackOptions options);
   Result<objects::RepackNeed> NeedsRepack();
-  // Whether the replica should stay open for Housekeeping: a repack runs, a job waits, or Housekeeping has not seen the last
-  // request or removal yet. The same while ShareLfsFiles() has work.
+  // Returns whether the replica should stay open for Housekeeping: a repack runs, a job waits, or
+  // Housekeeping has not seen the last request or removal yet. It also returns true while
+  // ShareLfsFiles() has work.
   bool awaits_upkeep() const;
   void RequestUpkeep() { ++upkeep_requests_; }
-  // For Housekeeping, which passes each result of the first to the second.
+  // Housekeeping passes each result of upkeep_requests() to AnswerUpkeepRequests().
   struct UpkeepRequests {
     int count = 0;
     bool is_new = false;
-    Lsn drop{};  // objects::ObjectStore::newest_drop()
+    Lsn drop{};  // See objects::ObjectStore::newest_drop().
   };
   UpkeepRequests upkeep_requests() const;
   void AnswerUpkeepRequests(const UpkeepRequests& seen, bool stays_awake);
-  // A repack has done all that can be done for now (kRepackTriedFile).
+  // Records that a repack has done all that is possible for now (kRepackTriedFile).
   void RecordRepackTried();
-  // Removes objects and LFS files that nobody needs from every replica. Their bytes go with the next repack of each. Blocks as the
-  // above.
+  // Removes unneeded objects and LFS files from every replica. The next repack of each replica
+  // frees their bytes. Blocks, for minutes with a large repository.
   //   kNotLeader     another node has to do it
   //   kUnavailable   try again later
   //   kCorruption    this replica is damaged, or the second witness (removal_witness.h) has refused
   Result<PruneReport> PruneObjects(const PruneOptions& options);
-  // Repository::EraseRemoved()
+  // Implements Repository::EraseRemoved().
   Status EraseRemoved(Lsn entry, Erasure erasure);
-  // Requested when the partition stops.
+  // Returns a token on which a stop is requested when the partition stops.
   std::stop_token stopping() const { return end_repack_.get_token(); }
-  // Any thread. Reads the directories of its objects. REQUIRES: it has a root.
+  // Reads the directories of the partition's objects. Safe from any thread.
+  // REQUIRES: the partition has a root.
   Result<StorageDescription> DescribeStorage();
 
-  // The group, if it has other members. Any thread; nothing blocks.
+  // The functions below serve a group that has other members. They are safe from any thread, and do
+  // not block unless their comments say so.
 
-  // A message from another member. One with entries that name packs that are not here is dropped, and
-  // the packs are fetched: the leader sends it again.
+  // Delivers a message from another member. If its entries name packs that this replica lacks, the
+  // message is dropped and the packs are fetched. The leader then sends the message again.
   void Step(raft::Message message);
-  // How long no other member has written. Any thread.
-  // A quiesced group expects nothing.
+  // Returns the time since the last message of another member, or 0 for a quiesced group, which
+  // expects none. Safe from any thread.
   std::chrono::nanoseconds silent_for() const {
     return quiesced_ticks_ > 0 ? std::chrono::nanoseconds(0)
                                : env_.clock.Monotonic() - heard_at_.load();
   }
-  // A tenth of a second has passed.
+  // Advances the group's timers. Must be called ten times a second.
   void Tick();
-  // A quiesced replica gets no ticks, but learns now and then how many it has missed. Any thread.
+  // Reports how many ticks a quiesced replica has missed. Such a replica gets this call
+  // periodically instead of Tick(). Safe from any thread.
   void CountQuiescedTicks(int ticks);
-  // The process on `node` has ended. If it led, the others need not wait for a timeout.
+  // Reports that the process on `node` has ended. If that node was the leader, the other members
+  // need not wait for an election timeout.
   void ForgetLeader(NodeId node);
-  // After it was opened: sees to it that the group has a leader soon. kNow: this replica tries at once, because
-  // the group may sleep. A group that has a leader keeps it. kAsCreator: the same for a group that this node has just created.
+  // FindLeader() is called after the partition was opened, and makes sure that the group soon has a
+  // leader. A group that has a leader keeps it. With kNow, this replica campaigns at once, because
+  // the group may be asleep. kAsCreator does the same for a group that this node has just created.
   enum class Hurry { kAsCreator, kNow, kSoon };
   void FindLeader(Hurry hurry);
-  // Its next entries wait for packs that are on their way. Any thread.
+  // Returns whether the replica's next entries wait for packs that are being fetched. Safe from any
+  // thread.
   bool fetches_for_log() const { return fetches_for_log_; }
-  // Leaves out all ticks until as many calls of ResumeTicks(), or until NoteLeaderSought(). Any thread.
+  // Skips all ticks until each call is matched by ResumeTicks(), or until NoteLeaderSought() is
+  // called. Safe from any thread.
   void SuspendTicks();
   void ResumeTicks() { --suspensions_; }
   bool is_suspended() const { return suspensions_ > 0 && !leader_sought_; }
-  // `member` knows no leader, and learns of this one only by a heartbeat. Any thread.
+  // Reports that `member` knows no leader, and can learn of this leader only by a heartbeat. Safe
+  // from any thread.
   void NoteLeaderSought(ReplicaId member);
-  // The call kQuiesce (partition_quiescence.cc). `done` runs on any thread.
+  // Handles the call kQuiesce (partition_quiescence.cc). `done` runs on any thread.
   void Quiesce(ReplicaId leader, Term term, Lsn last, Callback<Status> done);
-  // `node` cannot be reached, or its connection was lost. A quiesced replica that relies on it counts time again.
+  // Reports that `node` cannot be reached, or that its connection was lost. A quiesced replica that
+  // relies on that node resumes its ticks.
   void NoteUnreachable(NodeId node);
-  // These three block, and are not for the core pool.
+  // TransferLeadership(), DescribeGroup(), TakeGroupSnapshot() and ChangeMembers() block, and must
+  // not be called on the core pool.
   Status TransferLeadership(ReplicaId to);
-  // The group as its leader knows it.
+  // Describes the group as its leader knows it.
   struct Group {
     bool leading = false;
-    bool elected = false;  // It leads, or will once its no-op is committed.
-    bool settled = false;  // No change of members is under way.
+    // True if this replica leads, or will lead once its no-op entry is committed.
+    bool elected = false;
+    bool settled = false;  // True if no change of members is under way.
     consensus::ConfState members;
     Lsn applied;
     Lsn committed;
     Lsn last;
     Term term;
-    std::vector<consensus::PeerProgress> progress;  // Empty unless it leads.
+    std::vector<consensus::PeerProgress> progress;  // The list is empty unless this replica leads.
   };
   Group DescribeGroup();
-  // The state with the members as of the same entry.
+  // A snapshot of the state, with the group's members as of the same entry.
   struct GroupSnapshot {
     txn::Snapshot snapshot;
     consensus::ConfState members;
@@ -236,35 +258,41 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Result<GroupSnapshot> TakeGroupSnapshot();
   Status ChangeMembers(const consensus::ConfChange& change);
 
-  // Fetches packs that lie beside the log from `node`. Ok: all are durable here. Blocks.
+  // Fetches packs that are stored beside the log from `node`. Returns Ok when all of them are
+  // durable on this node. Blocks.
   Status TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs);
-  // The same with the files of these packs as an order describes them.
+  // Fetches the packs like the overload above. `files` describes their files, as the order to copy
+  // them has listed them.
   Status TakePacks(NodeId node, const std::vector<objects::NamedPack>& packs,
                    std::vector<internal::TransferFile> files);
-  // It is cancelled when the partition stops. REQUIRES: the partition has links.
+  // Returns a transfer that is cancelled when the partition stops.
+  // REQUIRES: the partition has links.
   Transfer NewTransfer(TransferSource source) const;
   // Copies the part of an LFS file that `node` has received so far. Does nothing if another thread copies it. Blocks.
   Status TakeArrivingLfsFile(NodeId node, const Sha256Digest& id);
-  // Repository::RepairLfsFile()
+  // Implements Repository::RepairLfsFile().
   Status RepairLfsFile(const Sha256Digest& id);
-  // Repairs it with the bytes that `read` gets from `node`. Blocks. kCorruption: they have another id.
+  // Repairs an LFS file with the bytes that `read` gets from `node`. Returns kCorruption if those
+  // bytes do not hash to `id`. Blocks.
   Status ReplaceLfsFile(const Sha256Digest& id, NodeId node, const objects::ReadLfsPiece& read);
   // Hashes the file, and repairs it unless it is intact. Blocks.
   Status EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled = {});
-  // Repository::SpreadLfsFile()
+  // Implements Repository::SpreadLfsFile().
   Status SpreadLfsFile(const Sha256Digest& id);
-  // Now and then. Removes the bytes of LFS files that have no record. Blocks.
+  // Removes the bytes of LFS files that have no record. Must be called periodically. Blocks.
   Status SweepLfsFiles();
-  // Now and then. objects::LfsStore::ShareWith() the relatives on this node. Blocks, for minutes with large files.
+  // Calls objects::LfsStore::ShareWith() for the related repositories on this node. Must be called
+  // periodically. Blocks, for minutes with large files.
   Status ShareLfsFiles();
 
-  // Any thread.
+  // Updates the partition's metrics. Safe from any thread.
   void UpdateMetrics();
-  // Now and then. Removes packs that other nodes have copied here for pushes that were refused. Blocks.
+  // Removes packs that other nodes have copied here for pushes that were then refused. Must be
+  // called periodically. Blocks.
   void DropRefusedPacks();
 
-  // Any thread, once. Lets running transactions end. `done` runs on the storage pool when no task
-  // of the partition is left.
+  // Stops the partition, and lets running transactions end. Must be called once, on any thread.
+  // `done` runs on the storage pool when no task of the partition is left.
   void Stop(Callback<> done);
 
  private:
@@ -281,7 +309,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
                           const std::function<Result<bool>()>& still_holds,
                           const std::stop_token& cancelled);
   Result<std::optional<Lsn>> CommitDrop(objects::DropPlan& plan, Lsn planned_at);
-  Result<std::vector<git::ObjectId>> ListTips() const;  // What references point at, in order.
+  // Returns the objects that the references point at, in order.
+  Result<std::vector<git::ObjectId>> ListTips() const;
   std::vector<txn::ByteLimit> FindByteLimits() const override;
   Result<std::uint64_t> MeasureBytes(const txn::Snapshot& snapshot) override;
   bool HasUsageCounter() const;
@@ -293,11 +322,12 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   void OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates);
   void WaitUntilOpen();
   void OpenIfGrown();
-  void
-  TakeTurns();  // On the core strand: has this replica campaign, with the others, until one leads.
-  void Campaign();  // On the core strand. A learner asks a voter to do it.
+  // Has this replica campaign, in turn with the others, until one leads. Runs on the core strand.
+  void TakeTurns();
+  // Starts an election. A learner asks a voter to start it. Runs on the core strand.
+  void Campaign();
   void BeginQuiescence(int ticks);
-  bool TryToQuiesce();  // On the core strand.
+  bool TryToQuiesce();  // Runs on the core strand.
   void NoteTraffic(std::string_view message);
   void EndQuiescence();
   bool PostToGroup(env::Task task);
@@ -323,66 +353,76 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
 
   const PartitionOptions options_;
   const NodeEnv env_;
-  // Destroyed after stores_, because a count of 0 means that the stores may be opened again.
+  // presence_ is destroyed after stores_, because a count of 0 means that the stores may be opened
+  // again.
   const PartitionCount::Presence presence_;
   const std::shared_ptr<const NodeStores> stores_;
   ReplicaId replica_;
   bool alone_at_start_ = true;
-  bool grown_ = false;  // Since then. On the core strand.
+  // True if a group that was opened with one voter has gained more. Used on the core strand.
+  bool grown_ = false;
   std::atomic<bool> deleted_{false};
   std::atomic<bool> failed_check_{false};
 
   const std::unique_ptr<env::Strand> strand_;
   std::unique_ptr<env::Strand> storage_;
-  std::unique_ptr<GroupLink> link_;             // Null without other members.
-  std::unique_ptr<raft::Transport> transport_;  // Null with a link, and with LogMode::kLocal.
+  std::unique_ptr<GroupLink> link_;  // The link is null if the group has no other members.
+  // The transport is null if link_ is set, and with LogMode::kLocal.
+  std::unique_ptr<raft::Transport> transport_;
   std::unique_ptr<objects::ObjectStore> objects_;
   std::unique_ptr<log::LogManager> log_;
-  raft::Replica* raft_ = nullptr;  // That is log_; null with LogMode::kLocal.
+  raft::Replica* raft_ = nullptr;  // Points to log_, or is null with LogMode::kLocal.
   std::shared_ptr<txn::TransactionManager> transactions_;
   std::optional<std::stop_callback<std::function<void()>>> give_up_;
 
-  // Set while the caller of Open() waits. The partition keeps itself alive until then.
+  // An Opening exists while the caller of Open() waits. It keeps the partition alive until then.
   struct Opening {
     OpenDone done;
     std::shared_ptr<Partition> self;
   };
 
-  // On the core strand.
-  int campaign_in_ = 0;  // Ticks until this replica campaigns if nobody leads; 0: it does not.
+  // The members from here to idle_at_ are used on the core strand.
+  // The ticks until this replica campaigns if there is no leader, or 0 if it will not campaign.
+  int campaign_in_ = 0;
   int campaigns_left_ = 0;
-  bool had_leader_ = false;  // At the last tick.
-  int idle_ticks_ = 0;       // In a row, as the leader.
+  bool had_leader_ = false;  // True if the group had a leader at the last tick.
+  int idle_ticks_ = 0;       // The consecutive ticks in which this replica was an idle leader.
   Lsn idle_at_;
 
   std::atomic<int> suspensions_{0};
-  std::atomic<bool> leader_sought_{false};  // Since the first of them began.
+  // True if NoteLeaderSought() was called since the first suspension began.
+  std::atomic<bool> leader_sought_{false};
 
-  std::atomic<int> quiesced_ticks_{0};   // So many ticks are left out.
-  std::atomic<bool> woke_alone_{false};  // A commit has ended that, and sent no message of Raft.
-  std::atomic<bool> disturbed_{false};   // Since the last tick, something has ended that early.
+  std::atomic<int> quiesced_ticks_{0};  // The number of ticks to skip.
+  // True if a commit has ended the quiescence without sending a Raft message.
+  std::atomic<bool> woke_alone_{false};
+  // True if something has ended the quiescence early since the last tick.
+  std::atomic<bool> disturbed_{false};
 
   std::atomic<std::chrono::nanoseconds> heard_at_;
 
-  ReplicaId leader_at_stop_;  // Written by Stop().
+  ReplicaId leader_at_stop_;  // The leader at the time of Stop().
 
-  Mutex group_mutex_;  // Guards what follows.
+  Mutex group_mutex_;  // Guards the members below.
   bool group_closed_ QUORATE_GUARDED_BY(group_mutex_) = false;
 
-  std::atomic<bool> fetches_for_log_{false};  // One thread copies packs for entries that wait.
-  std::atomic<std::chrono::nanoseconds> fetches_again_at_{};  // After no member had an intact pack.
-  std::chrono::nanoseconds packs_dropped_{0};                 // When DropRefusedPacks() last did.
+  // True while a thread copies packs for entries that wait.
+  std::atomic<bool> fetches_for_log_{false};
+  // The time of the next fetch after no member had an intact pack.
+  std::atomic<std::chrono::nanoseconds> fetches_again_at_{};
+  // The last time that DropRefusedPacks() removed packs.
+  std::chrono::nanoseconds packs_dropped_{0};
 
-  Mutex fetching_mutex_;  // Guards what follows.
+  Mutex fetching_mutex_;  // Guards the members below.
   quorate::Condition fetched_;
-  std::set<Sha256Digest> fetching_
-      QUORATE_GUARDED_BY(fetching_mutex_);  // Packs that a thread is copying from another node.
+  // The packs that threads are copying from other nodes.
+  std::set<Sha256Digest> fetching_ QUORATE_GUARDED_BY(fetching_mutex_);
 
-  std::stop_source end_repack_;         // Ends copies of packs, too.
-  Mutex repack_mutex_;                  // Held while packs are joined.
-  std::atomic<int> purges_waiting_{0};  // For that mutex.
+  std::stop_source end_repack_;         // Cancels repacks, and also copies of packs.
+  Mutex repack_mutex_;                  // Is held during a repack.
+  std::atomic<int> purges_waiting_{0};  // The number of purges that wait for repack_mutex_.
   bool correction_failed_ QUORATE_GUARDED_BY(repack_mutex_) = false;
-  std::atomic<bool> repacking_{false};  // From its first step on.
+  std::atomic<bool> repacking_{false};  // True from the first step of a repack until its end.
   Mutex sweep_mutex_;                   // Held during SweepLfsFiles().
   Mutex share_mutex_;                   // Held during ShareLfsFiles().
 
@@ -393,7 +433,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
 
   Mutex mutex_;  // Guards the members below.
   std::optional<Opening> opening_ QUORATE_GUARDED_BY(mutex_);
-  env::Gauge* applied_gauge_ QUORATE_GUARDED_BY(mutex_) = nullptr;  // Null once stopped.
+  // The gauge is null once the partition has stopped.
+  env::Gauge* applied_gauge_ QUORATE_GUARDED_BY(mutex_) = nullptr;
 };
 
 }  // namespace quorate::cluster

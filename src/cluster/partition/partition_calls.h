@@ -1,4 +1,5 @@
-// The calls that other members make to an open replica: forwarded commits, packs, and a change of the leader.
+// This file handles the calls that other members make to an open replica: forwarded commits, copies
+// of packs, and transfers of the leadership.
 #pragma once
 
 #include "base/ids.h"
@@ -10,14 +11,14 @@
 
 namespace quorate::cluster {
 
-// `env.remote` and `registry` outlive the calls.
+// `env.remote` and `registry` must outlive the calls.
 void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionRegistry& registry);
 
-// Has `leader`, on another node, make `to` the leader of its group. Blocks.
+// Asks `leader`, which is on another node, to transfer the leadership of its group to `to`. Blocks.
 Status AskToTransferLeadership(peer::Links& links, PartitionId partition, ReplicaId leader,
                                ReplicaId to);
 
-// Tells `source` that a file of its replica has arrived damaged.
+// Reports to `source` that a file of its replica has arrived damaged.
 void ReportDamage(peer::Links& links, NodeId source, PartitionId partition);
 
 }  // namespace quorate::cluster

@@ -51,7 +51,7 @@ struct Needs {
   std::optional<txn::EntryOrigin> origin;
 };
 
-// Of the entries that are not applied. The packs of others may have been joined since.
+// Only the unapplied entries count. The packs of applied entries may have been repacked since.
 Needs NeedsOf(const raft::Message& message, Lsn applied) {
   Needs needs;
   consensus::VisitEntries(message.bytes, [&needs, applied](Lsn lsn, std::string_view data) {

@@ -1,5 +1,6 @@
-// PartitionRegistry finds the partitions of a node that run, by their ids, also while they are being
-// opened. Messages of other nodes and the ticks of the clock reach them through it.
+// PartitionRegistry finds the running partitions of a node by their ids, including those that are
+// still being opened. Messages of other nodes and the ticks of the clock reach the partitions
+// through it.
 //
 // Safe from any thread.
 #pragma once
@@ -23,26 +24,26 @@ class PartitionRegistry {
     ticking_.insert_or_assign(id, partition);
     partitions_.insert_or_assign(id, std::move(partition));
   }
-  // `leader` led its group last, as far as this node knows.
+  // Removes a partition. `leader` is the last leader of its group that this node knows.
   void Remove(PartitionId id, ReplicaId leader) {
     const MutexLock lock(mutex_);
     partitions_.erase(id);
     ticking_.erase(id);
     last_leaders_.insert_or_assign(id, leader);
   }
-  // 0: unknown.
+  // Returns the leader that Remove() has recorded, or 0 if it is unknown.
   ReplicaId LastLeader(PartitionId id) const {
     const MutexLock lock(mutex_);
     const auto found = last_leaders_.find(id);
     return found == last_leaders_.end() ? ReplicaId{} : found->second;
   }
-  // The repository was deleted.
+  // Forgets the last leader of a deleted repository.
   void Forget(PartitionId id) {
     const MutexLock lock(mutex_);
     last_leaders_.erase(id);
   }
 
-  // Null if it does not run.
+  // Returns null if the partition is not running.
   std::shared_ptr<Partition> Find(PartitionId id) const {
     const MutexLock lock(mutex_);
     const auto found = partitions_.find(id);
@@ -53,12 +54,13 @@ class PartitionRegistry {
     return Lock(partitions_);
   }
 
-  // Without the quiesced ones, so that thousands of those cost nothing ten times a second.
+  // Returns the partitions that are not quiesced, so that thousands of quiesced ones cost nothing
+  // at each tick.
   std::vector<std::shared_ptr<Partition>> ListTicking() const {
     const MutexLock lock(mutex_);
     return Lock(ticking_);
   }
-  // After `quiesced_ticks` of the partition has become 0, or more than that.
+  // Must be called after the partition's `quiesced_ticks` has changed to 0 or from 0.
   void NoteQuiesced(PartitionId id, const std::atomic<int>& quiesced_ticks) {
     const MutexLock lock(mutex_);
     if (quiesced_ticks > 0) {
@@ -82,9 +84,9 @@ class PartitionRegistry {
     return running;
   }
 
-  mutable Mutex mutex_;  // Guards what follows.
-  std::map<PartitionId, ReplicaId> last_leaders_
-      QUORATE_GUARDED_BY(mutex_);  // Of partitions that ran.
+  mutable Mutex mutex_;  // Guards the members below.
+  // The last leaders of partitions that have stopped.
+  std::map<PartitionId, ReplicaId> last_leaders_ QUORATE_GUARDED_BY(mutex_);
   Partitions partitions_ QUORATE_GUARDED_BY(mutex_);
   Partitions ticking_ QUORATE_GUARDED_BY(mutex_);
 };

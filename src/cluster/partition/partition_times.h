@@ -1,4 +1,4 @@
-// The files in which a partition records when something was last done for its objects.
+// A partition records in these files when work was last done on its objects.
 #pragma once
 
 #include <chrono>
@@ -9,10 +9,11 @@
 
 namespace quorate::cluster {
 
-// In the partition's root: when a repack last left work that it could not do, such as a pack that a fork shares. In
-// microseconds since 1970, in decimal. Not synced.
+// This file in the partition's root records when a repack last left work that it could not do, such
+// as a pack that a fork shares. It holds the microseconds since 1970 in decimal, and is not synced.
 inline constexpr const char* kRepackTriedFile = "/repack-tried";
-// Reads such a file. Nothing: there is none, or a crash has damaged it.
+// Reads the time from such a file. Returns `nullopt` if the file is missing or a crash has damaged
+// it.
 std::optional<std::chrono::microseconds> ReadTime(env::FileSystem& files, const std::string& path);
 
 }  // namespace quorate::cluster

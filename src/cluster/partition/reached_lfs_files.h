@@ -1,4 +1,4 @@
-// The LFS pointers that the references of a repository reach.
+// Finds the LFS pointers that are reachable from the references of a repository.
 #pragma once
 
 #include <stop_token>
@@ -10,8 +10,9 @@
 
 namespace quorate::cluster {
 
-// Calls `visit` once for each pointer that a reference or HEAD reaches, until it fails. Held objects do not count.
-// Blocks, for minutes with a long history, and releases `snapshot` before that.
+// Calls `visit` once for each pointer that a reference or HEAD reaches, until `visit` fails. Held
+// objects do not count. Blocks, for minutes with a long history, and releases `snapshot` before the
+// long walk.
 Status ForEachReachedLfsPointer(txn::Snapshot snapshot, objects::ObjectStore& objects,
                                 const objects::OnLfsPointer& visit,
                                 const std::stop_token& cancelled);

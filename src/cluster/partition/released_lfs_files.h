@@ -1,7 +1,7 @@
 // An LFS file is released when a pruning removes a pointer to it. Only released files may be pruned without a request,
 // because the pointers of any other file may be in another repository. Two kinds of keys outlast the removed objects:
 //
-//   prune/lfs/HEX     this file is released. The value is the time in its record, so a later upload is not meant
+//   prune/lfs/HEX     this file is released. The value is the time in its record, so the key does not apply to a later upload
 //   prune/lfs-store   a removed commit had a .lfsconfig with a URL
 //
 // All functions block.
@@ -21,21 +21,23 @@
 
 namespace quorate::cluster {
 
-// The id of the pointer that git-lfs writes for a file.
+// Returns the object id of the pointer that git-lfs writes for a file.
 Result<git::ObjectId> IdOfUsualPointer(git::ObjectFormat format, const txn::LfsFile& file);
 
 struct LfsRelease {
   std::set<Sha256Digest> files;  // The stored files that the objects of the plan point to.
-  bool names_store = false;      // A commit of the plan has a .lfsconfig with a URL.
+  bool names_store = false;      // True if a commit of the plan has a .lfsconfig with a URL.
 };
 
-// Must precede the commit of `plan`. A full disk may refuse the keys, which is no error.
+// Records the LFS files that `plan` releases. Must be called before `plan` is committed. A full
+// disk may refuse the keys, which is not an error.
 Result<LfsRelease> RecordLfsRelease(txn::TransactionManager& transactions,
                                     objects::ObjectStore& objects, const objects::DropPlan& plan,
                                     const std::stop_token& cancelled);
 
-// Adds the files that earlier prunings have released. Returns none if HEAD, a branch or a removed commit has a .lfsconfig
-// with a URL, because all copies of that history use the same store.
+// Returns `released` together with the files that earlier prunings have released. Returns no files
+// if HEAD, a branch or a removed commit has a .lfsconfig with a URL, because all copies of that
+// history use the same LFS store.
 Result<std::set<Sha256Digest>> FindPrunableLfsFiles(txn::TransactionManager& transactions,
                                                     objects::ObjectStore& objects,
                                                     std::set<Sha256Digest> released,

@@ -1,4 +1,5 @@
-// The second witness of a removal of objects or LFS files (docs/decisions/0039-a-removal-needs-two-witnesses.md).
+// A second witness must confirm each removal of objects or LFS files
+// (docs/decisions/0039-a-removal-needs-two-witnesses.md).
 //
 //   the leader plans ──► another member checks the connectivity of what stays, in its own state and packs
 //                          ├──► confirmed: the leader commits the entry
@@ -21,17 +22,18 @@
 namespace quorate::cluster {
 
 struct WitnessOptions {
-  peer::Links* links = nullptr;         // Null: this replica is the witness.
-  std::function<bool()> stops_waiting;  // For other members.
+  peer::Links* links = nullptr;         // If `links` is null, this replica is the witness.
+  std::function<bool()> stops_waiting;  // Returns true to end the wait for other members.
   std::function<bool()> cancelled;
 };
 
-// Blocks, for minutes with a large repository. Fails like objects::ObjectStore::CheckConnectivity(). The witness may know later
-// pushes than the plan, so kConflict need not mean that the plan was wrong.
+// Asks a witness to confirm the removal. Blocks, for minutes with a large repository. Fails like
+// objects::ObjectStore::CheckConnectivity(). The witness may know later pushes than the plan, so
+// kConflict need not mean that the plan was wrong.
 Status ConfirmRemoval(Partition& partition, const Retention& retention, objects::Removal removal,
                       const WitnessOptions& options);
 
-// `registry` outlives the calls.
+// `registry` must outlive the calls.
 void RegisterRemovalWitness(RpcServer& rpc, const PartitionRegistry& registry);
 
 }  // namespace quorate::cluster

@@ -1,6 +1,7 @@
-// ReplicaQueue runs one kind of background work on the replicas of this node. Its job only says which replicas are due, and
-// processes one. The queue gets the replicas from the ReplicaScanner, and owns their order, the pace, the pause after a
-// failure, the limit on open replicas, and the metrics.
+// ReplicaQueue runs one kind of background work on the replicas of this node. Its ReplicaJob only
+// decides which replicas are due, and processes one replica at a time. The queue gets the replicas
+// from the ReplicaScanner, and owns their order, the pace, the pause after a failure, the limit on
+// open replicas, and the metrics.
 //
 // An entry ends when its replica leaves this node, and running work is cancelled then. The queue holds kEntriesMax
 // replicas, in memory only. It drops further ones, and finds them again with a pass once it is half empty.
@@ -28,7 +29,8 @@
 
 namespace quorate::cluster {
 
-// For how long work has been due, or nullopt if there is none. The longest delay goes first.
+// The time for which work has been due, or `nullopt` if no work is due. The replica with the
+// longest delay is processed first.
 using Delay = std::optional<std::chrono::microseconds>;
 
 inline Delay DueIf(bool is_due) {
@@ -36,17 +38,20 @@ inline Delay DueIf(bool is_due) {
 }
 
 struct ReplicaJob {
-  std::string name;  // The label `queue` of the metrics.
+  std::string name;  // The value of the label `queue` in the metrics.
   ReplicaScanner::Feed feed;
-  // Gets only replicas that are here, on any thread. The queue asks again just before `process`.
+  // Returns the delay of a replica. It is called on any thread, and only for replicas that are on
+  // this node. The queue calls it again just before `process`.
   std::function<Delay(const ScannedReplica&)> find_due;
   // Runs for one replica at a time, and may block.
   std::function<Status(PartitionId, const env::Cancelled&)> process;
-  std::size_t per_run = 1000;  // Run() processes at most so many.
+  std::size_t per_run = 1000;  // The maximum number of replicas that one Run() processes.
   std::chrono::nanoseconds retry_after = std::chrono::minutes(1);
-  // `process` only starts the work. The replica stays queued while it is due, and gets another turn after `retry_after`.
+  // True if `process` only starts the work. The replica stays queued while it is due, and gets
+  // another turn after `retry_after`.
   bool stays_queued = false;
-  // A replica that the job has opened through the queue takes one of the slots while it is busy. Work waits for a free slot.
+  // A replica that the job has opened through the queue takes one of the slots while `is_busy`
+  // returns true. Work waits for a free slot.
   std::function<bool(PartitionId, std::chrono::nanoseconds open_for)> is_busy{};
   std::function<int()> count_slots = [] { return 1; };
 };
@@ -61,11 +66,11 @@ class ReplicaQueue {
     env::Metrics& metrics;
     ReplicaScanner& scanner;
     std::function<bool(PartitionId)> is_deleted;
-    std::function<void(PartitionId, FindDone)> open;  // Repositories::Open()
+    std::function<void(PartitionId, FindDone)> open;  // Calls Repositories::Open().
   };
   ReplicaQueue(Deps deps, ReplicaJob job);
 
-  // These two ask the scanner for a pass.
+  // RequestPass() and RepeatPass() ask the scanner for a pass.
   void RequestPass() { deps_.scanner.RequestPass(subscription_); }
   void RepeatPass(std::chrono::nanoseconds every) {
     deps_.scanner.RepeatPass(subscription_, every);
@@ -80,13 +85,14 @@ class ReplicaQueue {
   // Ignores the pace, and returns when each change and each replica of a requested pass has had its turn.
   void Drain();
 
-  // The job opens replicas with these two. Wake() does not wait.
+  // The job opens replicas with Open() or Wake(). Wake() does not wait.
   Result<std::shared_ptr<Repository>> Open(PartitionId partition);
   void Wake(
       PartitionId partition, FindDone done = [](const auto&) {});
 
   std::size_t size() const;
-  // Reviews the first entries, because their work may be done. Returns 0 if none is due.
+  // Returns the longest delay, or 0 if no work is due. It first reviews the first entries, because
+  // their work may be done.
   std::chrono::microseconds FindLongestDelay();
 
  private:
@@ -94,8 +100,8 @@ class ReplicaQueue {
     std::chrono::nanoseconds since;
     std::chrono::nanoseconds not_before{0};
     std::chrono::microseconds delay{0};
-    bool is_added = false;     // Add() has queued it.
-    std::uint64_t serial = 0;  // The value of serial_ when it was last found due.
+    bool is_added = false;     // True if Add() has queued the replica.
+    std::uint64_t serial = 0;  // The value of serial_ when the replica was last found due.
   };
   static constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
 
@@ -116,12 +122,13 @@ class ReplicaQueue {
   env::Gauge& oldest_;
   env::Counter& failures_;
 
-  mutable Mutex mutex_;  // Never held while the job is called.
+  mutable Mutex mutex_;  // The mutex is never held while the job is called.
   std::map<PartitionId, Entry> entries_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::chrono::nanoseconds> opened_at_ QUORATE_GUARDED_BY(mutex_);
   std::uint64_t serial_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool has_dropped_ QUORATE_GUARDED_BY(mutex_) = false;
-  const ReplicaScanner::Subscription subscription_;  // The last member, because offers may begin.
+  // This must be the last member, because offers may begin as soon as it is initialized.
+  const ReplicaScanner::Subscription subscription_;
 };
 
 }  // namespace quorate::cluster

@@ -31,7 +31,8 @@
 
 namespace quorate::cluster {
 
-// What the catalog and the store have about one repository. The results are kNotFound if this node has no replica.
+// Holds the data of the catalog and the store about one repository. The results are kNotFound if
+// this node has no replica.
 struct ScannedReplica {
   // A replica whose records cannot be read counts as present.
   bool is_here() const { return member || member.error().code() != Code::kNotFound; }
@@ -40,14 +41,15 @@ struct ScannedReplica {
   PartitionId partition;
   StorageId storage_id{};
   std::string name{};
-  std::optional<CatalogRecord> record{};  // Empty once the deletion has begun.
+  std::optional<CatalogRecord> record{};  // The record is empty once the deletion has begun.
   Result<log::Member> member = Error(Code::kNotFound, "the repository was deleted");
   Result<consensus::ConfState> members = member.error();
   Result<txn::Snapshot> snapshot = member.error();
 };
 
-// The repositories whose record or members have changed, or whose replica was opened or closed, and that the scanner has yet
-// to offer. It holds each repository once. Safe from any thread.
+// ChangedReplicas collects the repositories that the scanner has yet to offer because their record
+// or members have changed, or their replica was opened or closed. It holds each repository once.
+// Safe from any thread.
 class ChangedReplicas {
  public:
   void Add(PartitionId partition) {
@@ -86,7 +88,8 @@ class ReplicaScanner {
 
   // `offer` must stay callable as long as anything calls the scanner.
   Subscription Subscribe(Feed feed, Offer offer);
-  // Reports each deleted repository, and again when its replica closes. A table of partitions erases its entry then.
+  // Calls `forget` for each deleted repository, and again when its replica closes. Tables that are
+  // keyed by partition use it to erase their entries.
   void OnDeleted(std::function<void(PartitionId)> forget);
   // Begins a pass, in place of one that is under way.
   void RequestPass(Subscription subscription);
@@ -95,7 +98,8 @@ class ReplicaScanner {
 
   // Offers the changes and the next replicas of the subscriber's round. The pace does not depend on the number of callers.
   void Continue(Subscription subscription) { Step(subscription, /*hurries=*/false); }
-  // Like Continue(), but ignores the pace until the requested pass has ended. Returns whether it has.
+  // Works like Continue(), but ignores the pace until the requested pass has ended. Returns whether
+  // the pass has ended.
   bool CatchUp(Subscription subscription) { return Step(subscription, /*hurries=*/true); }
 
   ScannedReplica Read(PartitionId partition) const { return deps_.read(partition); }
@@ -124,10 +128,11 @@ class ReplicaScanner {
       QUORATE_REQUIRES(mutex_);
 
   const Deps deps_;
-  // One is held for each step of its round, so that an older reading never follows a newer one.
+  // Each of these mutexes is held during a step of its round, so that an older reading is never
+  // offered after a newer one.
   Mutex quick_step_;
   Mutex slow_step_;
-  mutable Mutex mutex_;  // Never held during an offer.
+  mutable Mutex mutex_;  // The mutex is never held during an offer.
   std::deque<Subscriber> subscribers_ QUORATE_GUARDED_BY(mutex_);
   std::array<Round, 2> rounds_ QUORATE_GUARDED_BY(mutex_);  // The index is is_slow().
 };

@@ -1,5 +1,6 @@
-// CatchUp wakes the sleeping groups that have changed while this node was stopped, or in which another node lacks
-// something. After a start it compares the ends of its logs with each other node, once, as soon as that can take entries.
+// CatchUp wakes the sleeping groups that have changed while this node was stopped, or in which
+// another node lacks something. After a start it compares the ends of this node's logs once with
+// each other node, as soon as that node can accept entries.
 //
 // Poll() is for one thread at a time, and blocks on other nodes.
 #pragma once
@@ -21,7 +22,7 @@ namespace quorate::cluster {
 
 class CatchUp {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the CatchUp.
   struct Deps {
     const NodeStores& stores;
     const LocalRecords& records;
@@ -37,8 +38,9 @@ class CatchUp {
   void Register(RpcServer& rpc);
 
   Status Poll();
-  // The groups whose closed replica here is missing, has unapplied entries, or ends elsewhere than that of a voter among
-  // `nodes`. Any thread; blocks.
+  // Returns the groups whose closed replica on this node is missing, has unapplied entries, or has
+  // a log that ends at another position than that of a voter among `nodes`. Safe from any thread.
+  // Blocks.
   Result<std::set<PartitionId>> ListDifferent(const std::vector<NodeId>& nodes,
                                               const Groups& groups) const;
 

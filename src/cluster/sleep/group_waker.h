@@ -1,6 +1,7 @@
-// GroupWaker wakes the sleeping groups whose members no longer fit the nodes, a few at a time. It looks at each
-// closed replica once for each change of the nodes, and again at those that were closed while this node led them.
-// Groups that only lack a read replica have a queue of their own, so that a slow link delays no repair.
+// GroupWaker wakes the sleeping groups whose members no longer fit the nodes, a few at a time. It
+// examines each closed replica once for each change of the nodes, and again examines the replicas
+// that were closed while this node led them. Groups that only lack a read replica have a queue of
+// their own, so that a slow link delays no repair.
 #pragma once
 
 #include <chrono>
@@ -13,26 +14,27 @@
 
 namespace quorate::cluster {
 
-// How many groups of a node may change their members at once. Copying takes its time, and they stay open meanwhile. Most of
-// the `open_max` places remain for clients.
+// Returns how many groups of a node may change their members at once. The groups stay open during
+// their copies, which take long, so most of the `open_max` places are left for clients.
 int CountUnfinishedMax(std::size_t open_max);
 
 class GroupWaker {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the GroupWaker.
   struct Deps {
     const NodeStores& stores;
     const PartitionRegistry& registry;
     const NodeRoles& roles;
     const Placement& placement;
     const ReplicaQueue::Deps& queues;
-    std::size_t open_max;  // NodeOptions::open_partitions_max
+    std::size_t open_max;  // See NodeOptions::open_partitions_max.
   };
   explicit GroupWaker(const Deps& deps);
 
-  // Twice a second, on one thread. Blocks.
+  // Must be called twice a second, on one thread. Blocks.
   void Poll();
-  // A read replica may have to take or drop the repository. Any thread.
+  // Queues a renamed repository, because a read replica may have to take or drop it. Safe from any
+  // thread.
   void NoteRenamed(PartitionId partition) { unfit_.Add(partition); }
 
  private:
@@ -46,10 +48,11 @@ class GroupWaker {
 
   const Deps deps_;
   mutable Mutex mutex_;
-  NodesForReplicas nodes_ QUORATE_GUARDED_BY(mutex_);  // As of the last pass.
+  NodesForReplicas nodes_ QUORATE_GUARDED_BY(mutex_);  // The nodes as of the last pass.
   ReplicaQueue unfit_;
-  ReplicaQueue unfed_;   // The groups sleep without a read replica that should hold them.
-  ReplicaQueue closed_;  // The groups wait here for all nodes to answer, and then enter unfit_.
+  // Queues the groups that sleep without a read replica that should hold them.
+  ReplicaQueue unfed_;
+  ReplicaQueue closed_;  // Holds closed groups until all nodes answer. They then enter unfit_.
 };
 
 }  // namespace quorate::cluster

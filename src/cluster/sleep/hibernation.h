@@ -1,9 +1,10 @@
-// Hibernation closes groups that nobody uses, on all their nodes: then they cost nothing.
+// Hibernation closes unused groups on all their nodes, so that they cost nothing.
 //
-// The leader asks the other members first. Any of them may refuse, because its clients read there or it copies
-// the repository. The next request of a client opens the replica of its node, which campaigns; its messages open the others.
+// The leader asks the other members first. A member may refuse because clients are reading from it,
+// or because it is copying the repository. The next request of a client opens the replica on the
+// client's node. That replica campaigns, and its messages open the other replicas.
 //
-// Safe from any thread. Everything blocks.
+// Safe from any thread. All calls block.
 #pragma once
 
 #include <atomic>
@@ -34,7 +35,7 @@ namespace quorate::cluster {
 
 class Hibernation {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the Hibernation.
   struct Deps {
     const NodeEnv& env;
     const LocalRecords& records;
@@ -54,16 +55,19 @@ class Hibernation {
   Hibernation(const Hibernation&) = delete;
   Hibernation& operator=(const Hibernation&) = delete;
 
-  // Groups led here whose repositories were last used before that moment.
+  // Closes the groups that this node leads and whose repositories were last used before
+  // `unused_since`.
   void PutToSleep(std::chrono::nanoseconds unused_since);
 
-  // Now and then. Wakes some of the groups that fell asleep while a member lacked entries, if its node can take them now.
-  // A node that starts compares its logs with all others (CatchUp), so this need not survive a restart.
+  // Wakes some of the groups that fell asleep while a member lacked entries, if that member's node
+  // can accept them now. Must be called periodically. A node that starts compares its logs with all
+  // other nodes (CatchUp), so the list of these groups need not survive a restart.
   void WakeForReturned();
-  // A node that never returns would keep the groups that slept without it listed.
+  // Forgets a deleted repository. Otherwise its group would stay listed for a node that never
+  // returns.
   void Forget(PartitionId deleted);
-  // Twice a second. If too many repositories are open here, those that were unused for longest sleep early, wherever they
-  // are led.
+  // If too many repositories are open on this node, puts the least recently used ones to sleep
+  // early, whichever node leads them. Must be called twice a second.
   void Evict();
 
   // Answers the calls of other nodes from now on.
@@ -72,14 +76,15 @@ class Hibernation {
  private:
   Result<std::string> Answer(std::string_view method, const std::string& request);
   std::shared_ptr<Partition> FindOpen(PartitionId id) const;
-  // `method` asks the other members. False: the group stays awake, or is not led here.
+  // Asks the other members with the call `method`. Returns false if the group stays awake, or if
+  // this node does not lead it.
   bool TrySleep(PartitionId id, std::chrono::nanoseconds unused_since, std::string_view method);
   bool AllAgree(PartitionId partition, const Partition::Group& group, std::string_view method,
                 bool close);
   NodeId self() const { return deps_.records.identity()->node; }
 
   const Deps deps_;
-  // How long a replica stays open after the last request of a client here.
+  // The time for which a replica stays open after the last request of a client on this node.
   std::atomic<std::chrono::nanoseconds> awake_;
 
   Mutex mutex_;

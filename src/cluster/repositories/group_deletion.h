@@ -1,7 +1,8 @@
 // GroupDeletion deletes a repository of a cluster. The deletion is first an entry of the repository's own group, which
 // refuses everything from then on. Only then does the name become free, so a name never has two groups that accept pushes.
 //
-// If the node fails between the two, the group's leader frees the name (UnfinishedNames). Safe from any thread.
+// If the node fails between the two steps, the group's leader frees the name (UnfinishedNames).
+// Safe from any thread.
 #pragma once
 
 #include <string>
@@ -17,7 +18,7 @@ namespace quorate::cluster {
 
 class GroupDeletion {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the GroupDeletion.
   struct Deps {
     NodeId self;
     const NodeEnv& env;
@@ -35,7 +36,7 @@ class GroupDeletion {
 
   void Register(RpcServer& rpc);
 
-  // As RepositoryManager::Delete(). `name` is for the messages.
+  // Implements RepositoryManager::Delete(). `name` is used in error messages.
   void Delete(std::string name, PartitionId partition, WithoutMajority without_majority,
               Callback<Status> done);
 

@@ -1,4 +1,4 @@
-// Opens the replica of a partition for work that another node has asked for. Blocks.
+// These helpers open a replica and wait until it is open.
 #pragma once
 
 #include <memory>
@@ -22,7 +22,8 @@ inline Result<std::shared_ptr<Repository>> OpenNow(Repositories& repositories,
       [&](auto done) { repositories.Open(partition, std::move(done)); });
 }
 
-// The same with a hold, for a step of a client's request, which would fail if the replica moved away.
+// Works like OpenNow(), and also takes a hold on the replica. It serves a step of a client's
+// request, which would fail if the replica moved away.
 inline Result<std::shared_ptr<Repository>> OpenAndHold(Repositories& repositories,
                                                        PartitionId partition) {
   return HoldReplica(OpenNow(repositories, partition));

@@ -68,7 +68,7 @@ inline bool IsDeletedInGroup(const Error& error) {
   return dynamic_cast<const DeletedInGroup*>(error.detail()) != nullptr;
 }
 
-// Whether the repository exists in its partition.
+// Returns whether the repository exists in its partition.
 inline Result<bool> IsInside(Partition& partition) {
   const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
   const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
@@ -84,7 +84,7 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
     SetName(std::move(name));
   }
 
-  // One caller at a time.
+  // Calls of SetName() must not overlap.
   void SetName(std::string name) { name_ = &*names_.insert(std::move(name)).first; }
 
   const std::string& name() const override { return *name_; }
@@ -111,7 +111,8 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
   const std::shared_ptr<Partition>& partition_handle() const { return partition_; }
 
  private:
-  std::set<std::string> names_;  // Callers may still refer to earlier ones.
+  // All names so far, because callers may still refer to earlier ones.
+  std::set<std::string> names_;
   std::atomic<const std::string*> name_;
   const std::shared_ptr<Partition> partition_;
   ReplicaHolds holds_;

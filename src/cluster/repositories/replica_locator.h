@@ -1,12 +1,12 @@
 // ReplicaLocator finds nodes for requests that this node cannot serve: it has no replica that keeps up, or a disk hangs
 // or is full. An empty name stands for a request that needs no replica.
 //
-//   this node    Wrap()     gives the error "no replica here" its detail, an NoLocalReplica
+//   this node    Wrap()     gives the error "no replica here" its detail, a NoLocalReplica
 //                Ask()      asks other nodes in turn, those first that probably have a replica, and of these the sound and near ones
 //   other node   Answer()   opens its replica, and answers with its address for HTTP, a ticket and a key
 //   this node    Sign()     makes the next tickets with that key, and asks no node
 //
-// Safe from any thread. Nothing blocks.
+// Safe from any thread. No call blocks.
 #pragma once
 
 #include <atomic>
@@ -42,7 +42,7 @@ namespace quorate::cluster {
 
 class ReplicaLocator {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the ReplicaLocator.
   struct Deps {
     env::Random& random;
     const env::Clock& clock;
@@ -56,7 +56,8 @@ class ReplicaLocator {
     Repositories& repositories;
     LaggingReplicas& lagging;
     peer::Links& links;
-    // Where this node takes requests; without an address while it does not listen.
+    // Returns where this node accepts requests. The result has no address while the node does not
+    // listen.
     std::function<Referral()> self;
     bool is_read_replica = false;
   };
@@ -66,34 +67,38 @@ class ReplicaLocator {
   ReplicaLocator(const ReplicaLocator&) = delete;
   ReplicaLocator& operator=(const ReplicaLocator&) = delete;
 
-  // Returns a callback that calls `done`, with an NoLocalReplica if only other nodes have a replica that serves.
+  // Returns a callback that calls `done`. It adds a NoLocalReplica to the error if only other nodes
+  // have a replica that serves.
   FindDone Wrap(const std::string& name, FindDone done);
-  // DiskStallDetector::Check(), but Ok unless another node has better disks.
+  // Returns the result of DiskStallDetector::Check() if another node has better disks, and Ok
+  // otherwise.
   Status CheckStall() const;
-  // Membership::CheckMayLead()
+  // Implements Membership::CheckMayLead().
   Status CheckMayLead(const std::string& name);
-  // Membership::ReferElsewhere(), Membership::CheckDisksServe() and Membership::RedeemTicket().
+  // These three functions implement Membership::ReferElsewhere(), Membership::CheckDisksServe() and
+  // Membership::RedeemTicket().
   Error Elsewhere(Error reason, const std::string& name, NodeId first = {});
   Status CheckDisks(bool creates, const std::string& name);
   std::optional<ReferredClient> Redeem(std::string_view ticket);
-  // Refers requests about a repository to one node. Null: they would fail there.
+  // Refers requests about a repository to one node. Returns null if they would fail there.
   std::unique_ptr<const NoLocalReplica> OnlyAt(std::string name, NodeId node);
   struct Wish {
-    NodeId only{};   // Unless it is 0, no other node is asked.
-    NodeId first{};  // For a request without a name.
+    NodeId only{};   // If `only` is not 0, no other node is asked.
+    NodeId first{};  // The node to ask first for a request without a name.
     Preference preference = Preference::kLeader;
   };
-  // NoLocalReplica::Refer()
+  // Implements NoLocalReplica::Refer().
   void Ask(const std::string& name, const ReferredClient& client, const std::vector<NodeId>& failed,
            const Wish& wish, Callback<Result<Referral>> done);
-  // NoLocalReplica::ReferAtOnce() and NoteLeader().
+  // Sign() implements NoLocalReplica::ReferAtOnce(), and Prefer() implements NoteLeader().
   std::optional<Referral> Sign(const std::string& name, const ReferredClient& client,
                                const Wish& wish);
   void Prefer(const std::string& name, NodeId node);
-  // NoLocalReplica::IsAlive(). A node whose disk hangs counts as lost, unless this node's disk stalls too.
+  // Implements NoLocalReplica::IsAlive(). A node whose disk hangs counts as lost, unless this
+  // node's disk stalls too.
   bool IsAlive(NodeId node) const;
 
-  // Asks no more nodes. Before the links stop.
+  // Stops asking other nodes. Must be called before the links stop.
   void Stop() { stopping_ = true; }
 
   // Answers the calls of other nodes from now on.
@@ -104,7 +109,7 @@ class ReplicaLocator {
   struct Asking {
     std::string name;
     std::string request;
-    std::deque<NodeId> nodes;  // That are still to be asked.
+    std::deque<NodeId> nodes;  // The nodes that are still to be asked.
     Callback<Result<Referral>> done;
   };
 
@@ -120,11 +125,11 @@ class ReplicaLocator {
                                    const Result<Referral>& referral, NodeId leader);
 
   const Deps deps_;
-  Tickets tickets_;  // For requests that need no replica.
+  Tickets tickets_;  // The tickets for requests that need no replica.
   SignedTickets signed_tickets_;
   std::atomic<bool> stopping_{false};
 
-  // From the last answer of a node.
+  // Holds the contents of a node's last answer.
   struct Known {
     Referral referral;
     TicketSigner signer;
@@ -132,7 +137,7 @@ class ReplicaLocator {
 
   mutable Mutex mutex_;  // Guards the members below.
   std::map<NodeId, Known> known_ QUORATE_GUARDED_BY(mutex_);
-  // By repository: the last known leader, or else the node that had a replica last.
+  // Maps each repository to its last known leader, or else to the last node that had a replica.
   std::map<std::string, NodeId> preferred_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -46,14 +46,16 @@ struct RepositoriesOptions {
   objects::ObjectStoreOptions objects{};
   txn::TransactionManagerOptions transactions{};
   std::size_t open_max = 4096;
-  int openings_max = 1;              // NodeOptions::openings_max
-  std::size_t waiters_max = 10'000;  // For one repository; beyond, kResourceExhausted.
+  int openings_max = 1;  // See NodeOptions::openings_max.
+  // The limit of waiting callers for one repository. Further callers get kResourceExhausted.
+  std::size_t waiters_max = 10'000;
   std::function<void(std::size_t)> on_appended{};
-  std::function<std::uint64_t()> spare_bytes{};          // As PartitionOptions has it.
-  std::function<std::uint64_t()> spare_bytes_in_need{};  // The same.
-  std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};  // The same.
-  std::function<bool(PartitionId)> may_use_reserve{};                     // The same.
-  std::function<std::int64_t()> newest_hook{};  // The value for kAfterHooksKey; 0: none is written.
+  std::function<std::uint64_t()> spare_bytes{};                           // See PartitionOptions.
+  std::function<std::uint64_t()> spare_bytes_in_need{};                   // See PartitionOptions.
+  std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};  // See PartitionOptions.
+  std::function<bool(PartitionId)> may_use_reserve{};                     // See PartitionOptions.
+  // Returns the value for kAfterHooksKey. If it returns 0, the key is not written.
+  std::function<std::int64_t()> newest_hook{};
   // Called before a replica is opened, and after it was closed.
   std::function<void(PartitionId)> on_changed = [](PartitionId) {};
   // Called before a replica is removed, perhaps with a mutex held.
@@ -61,14 +63,16 @@ struct RepositoriesOptions {
   // Called before data is removed that a copy has replaced. May block.
   std::function<void()> on_replaced = [] {};
 
-  // The cluster. Without links the node stands alone.
+  // The links to the other nodes of the cluster. If they are null, the node stands alone.
   peer::Links* links = nullptr;
-  std::function<std::uint64_t()> durable{};  // As PartitionOptions has it.
+  std::function<std::uint64_t()> durable{};  // See PartitionOptions.
   PartitionRegistry* registry = nullptr;
-  // Chooses the first members of a new group, this node among them. Empty: this node alone.
+  // Chooses the first members of a new group, which include this node. An empty result means this
+  // node alone.
   std::function<std::vector<ReplicaId>()> choose_members{};
-  // Has the other first members of a new group create and open their replicas. `done` runs soon, on
-  // any thread: those that do not answer do it when the group writes to them.
+  // Asks the other first members of a new group to create and open their replicas. `done` runs
+  // soon, on any thread. Members that do not answer create their replicas when the group writes to
+  // them.
   std::function<void(const std::string& name, const CatalogRecord& record, Callback<> done)>
       bootstrap_on_peers{};
   std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
@@ -78,7 +82,7 @@ struct RepositoriesOptions {
 // Safe from any thread.
 class Repositories {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the Repositories.
   Repositories(RepositoriesOptions options, const NodeEnv& env,
                std::shared_ptr<const NodeStores> stores, DataDirectory& data, LocalRecords& records,
                Catalog& catalog, UnsyncedPartitions& unsynced, Volumes& volumes);
@@ -87,67 +91,71 @@ class Repositories {
   Repositories(const Repositories&) = delete;
   Repositories& operator=(const Repositories&) = delete;
 
-  // Both also by a former name.
+  // Finds a repository, and opens it if necessary. Find() and FindOpen() also accept a former name.
   void Find(const std::string& name, FindDone done);
-  // Null unless it is open and serves.
+  // Returns null unless the repository is open and serves.
   std::shared_ptr<Repository> FindOpen(const std::string& name);
-  // REQUIRES: name and branch were checked.
+  // REQUIRES: the caller has validated the name and the branch.
   void Create(CreateRepositoryOptions options, FindDone done);
-  // Deletes what has this name at this call. A former name is not enough.
+  // Deletes the repository that has this name at the time of the call. A former name does not
+  // match.
   void Delete(const std::string& name, Callback<Status> done);
   void Delete(PartitionId id, Callback<Status> done);
-  // As RepositoryManager::ReleaseUnchanged().
+  // Implements RepositoryManager::ReleaseUnchanged().
   void ReleaseUnchanged(std::shared_ptr<Repository> repository, Callback<Status> done);
 
-  // Opens the replica of a repository that this node has, also one whose creation is not finished.
-  // Otherwise as Find().
+  // Opens this node's replica of a repository, even if its creation is not finished. In all other
+  // respects it works like Find().
   void Open(PartitionId partition, FindDone done);
-  // Open(), for a caller that does not wait.
+  // Calls Open() for a caller that does not wait.
   void Wake(PartitionId partition) {
     Open(partition, [](const auto&) {});
   }
-  // The same, but a closed replica campaigns at once, as it does for a client.
+  // Works like Wake(), but a closed replica campaigns at once, as it does for a client.
   void WakeAndCampaign(PartitionId partition);
-  // Stops the replica, if it is open, and runs `replace` on the storage pool before anybody
-  // can open it again. `done` gets the result of `replace`.
+  // Stops the replica, if it is open, and runs `replace` on the storage pool before any caller can
+  // open it again. `done` gets the result of `replace`.
   void Replace(PartitionId partition, std::function<Status()> replace, Callback<Status> done);
-  // Runs `work` on this thread unless the replica is open. An opening waits for it.
+  // Runs `work` on this thread unless the replica is open. An attempt to open the replica waits
+  // until `work` has ended.
   Status RunIfClosed(PartitionId partition, const std::function<Status()>& work);
-  // Stops the replica, if it is open. Until Replace(), requests get `why`. Blocks.
-  // kUnavailable: the node is stopping.
+  // Stops the replica, if it is open. Requests fail with `why` until Replace() is called. Returns
+  // kUnavailable if the node is stopping. Blocks.
   Status KeepClosed(PartitionId partition, const Error& why);
-  // Another node has deleted the repository, or its group has removed the replica `only`: removes this node's
-  // replica of it.
+  // Removes this node's replica after another node has deleted the repository, or after the group
+  // has removed the replica `only`.
   void Drop(PartitionId partition, std::optional<ReplicaId> only = std::nullopt);
-  // The catalog has another name for it, which the open repository takes.
+  // Gives the open repository the new name that the catalog has for it.
   void Renamed(PartitionId partition);
-  // Drop() has not ended, so the replica may still run.
+  // Returns whether a Drop() is under way, so that the replica may still be running.
   bool IsBeingDropped(PartitionId partition) const;
-  // This node leads a group whose creation was cut off: finishes it.
+  // Finishes the interrupted creation of a repository whose group this node leads.
   void Finish(PartitionId id);
-  // Now and then. Marks names as "deleting" whose group has deleted its repository for a node that then failed. Blocks on the store.
+  // Marks a name as "deleting" if its group has deleted the repository on behalf of a node that
+  // then failed. Must be called periodically. Blocks on the store.
   void MarkRemoved();
 
-  // Finishes creations and deletions that a crash interrupted. Blocks. REQUIRES: the first call.
+  // Finishes creations and deletions that a crash interrupted. Blocks. REQUIRES: no other function
+  // was called before.
   Status Recover();
 
   // Returns the partitions of the repositories that are open and serve.
   std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
-  // As RepositoryManager::ClosedSince().
+  // Implements RepositoryManager::ClosedSince().
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor, Closings which) const;
-  // As RepositoryManager::ReadStored().
+  // Implements RepositoryManager::ReadStored().
   Result<StoredRepository> ReadStored(PartitionId id) const;
-  // Open or not. Blocks on the store.
+  // Returns whether this node has a replica of the partition, open or closed. Blocks on the store.
   bool HasReplica(PartitionId partition) const;
-  // Its replica has moved away, and its folder is still here for the LFS files.
+  // Returns whether the replica has moved away, and its folder is still here for its LFS files.
   bool IsHandingOver(PartitionId partition) const;
   bool IsServing(PartitionId id) const;
-  // Whether it could not be opened because of damage.
+  // Returns whether the replica could not be opened because of damage.
   bool IsFenced(PartitionId id) const;
-  // The repositories whose replicas serve nothing because of damage.
+  // Returns the repositories whose replicas serve nothing because of damage.
   std::vector<PartitionId> ListDamaged() const;
 
-  // Answers a call with `error`, as if it had been made.
+  // Passes `error` to `done` in the same way as a failed call would.
   void Refuse(FindDone done, Error error);
 
   // Removes everything that is stored under `storage_id`. Idempotent. Blocks.
@@ -157,22 +165,27 @@ class Repositories {
   // (Clock::Monotonic()). Removes those that were released unchanged while they had other users.
   void CloseIdle(std::chrono::nanoseconds before);
 
-  // The repositories without users that no client has requested since `before`, the oldest first.
+  // Returns the repositories without users that no client has requested since `before`, the oldest
+  // first.
   std::vector<PartitionId> ListUnused(std::chrono::nanoseconds before) const;
   bool IsUsedSince(PartitionId id, std::chrono::nanoseconds before) const;
-  // These two ask the ReplicaHolds of the repository. A closed one has none.
+  // IsHeld() and DelayHandOver() ask the ReplicaHolds of the repository. A closed repository has no
+  // holds.
   bool IsHeld(PartitionId id) const;
   bool DelayHandOver(PartitionId id);
-  // Closes such a repository although its group has other members. kUnavailable: it is in use.
+  // Closes an unused repository although its group has other members. Returns kUnavailable if it is
+  // in use.
   Status CloseUnused(PartitionId id, std::chrono::nanoseconds before);
 
-  // So many should be closed, because more than `open_max` are open.
+  // Returns the number of repositories that should be closed because more than `open_max` are open.
   std::size_t CountSurplus() const;
 
-  // Requests PartitionOptions::give_up of all partitions, also of later ones. Stop() must follow.
+  // Requests a stop on PartitionOptions::give_up of all partitions, including those that open
+  // later. Stop() must follow.
   void GiveUp() { give_up_.request_stop(); }
 
-  // Refuses new operations, waits for running ones and closes all repositories. Blocks. Once.
+  // Refuses new operations, waits for running ones and closes all repositories. Blocks, and must be
+  // called only once.
   void Stop();
 
  private:
@@ -185,16 +198,21 @@ class Repositories {
   };
   struct Slot {
     Doing doing;
-    Handle open{};                                     // While serving.
-    std::unique_ptr<env::Gauge, CountDown> counted{};  // As long as `open`.
-    std::optional<Error> fenced{};                     // Why.
-    bool marking_ready = false;             // Serving, and its record is about to say so.
-    std::chrono::nanoseconds last_used{0};  // While serving.
-    bool has_clients = true;                // False while only other members have asked for it.
-    bool removed_if_unchanged = false;      // As it was created.
-    bool released = false;                  // Unchanged, by one of several users.
-    std::vector<FindDone> finds{};          // Want what is being opened or created.
-    std::vector<Callback<>> retries{};      // Ask again when this is through.
+    Handle open{};  // The repository, while the slot serves.
+    // Counts the repository in the gauge as long as `open` is set.
+    std::unique_ptr<env::Gauge, CountDown> counted{};
+    std::optional<Error> fenced{};  // The reason why the replica is fenced.
+    // True while the slot serves and its catalog record is being marked as ready.
+    bool marking_ready = false;
+    std::chrono::nanoseconds last_used{0};  // The time of the last use, while the slot serves.
+    // False while only other members of the group have asked for the replica.
+    bool has_clients = true;
+    bool removed_if_unchanged = false;  // The option with which the repository was created.
+    bool released = false;  // True if one of several users has called ReleaseUnchanged().
+    // The callers that wait for the repository that is being opened or created.
+    std::vector<FindDone> finds{};
+    // The callers that try again when the running operation has ended.
+    std::vector<Callback<>> retries{};
   };
   using Slots = std::map<PartitionId, Slot>;
   struct VacancyWaiter {
@@ -209,7 +227,7 @@ class Repositories {
 
   enum class Want : std::uint8_t { kRepository, kReplica };
   std::optional<PartitionId> SlotOf(const std::string& name) const QUORATE_REQUIRES(mutex_);
-  // `name` is for the messages.
+  // `name` is used in error messages.
   void FindOrOpen(PartitionId id, const std::string& name, Want want, FindDone done)
       QUORATE_REQUIRES(mutex_);
   void FindClosed(PartitionId id, const std::string& name, Want want, FindDone done)
@@ -218,7 +236,8 @@ class Repositories {
   Result<Handle> Serve(Slot& slot) QUORATE_REQUIRES(mutex_);
   void Join(Slot& slot, FindDone done) QUORATE_REQUIRES(mutex_);
   void Wait(Slot& slot, Callback<> retry) QUORATE_REQUIRES(mutex_);
-  // For one more open repository. kSoon: when a group has fallen asleep.
+  // States whether there is room for one more open repository. kSoon means that there will be room
+  // when a group has fallen asleep.
   enum class Vacancy : std::uint8_t { kThere, kSoon, kNone };
   Vacancy Evict() QUORATE_REQUIRES(mutex_);
   void WaitForVacancy(Vacancy space, Callback<FindDone> retry, FindDone done)
@@ -235,11 +254,12 @@ class Repositories {
   bool IsSettled() const QUORATE_REQUIRES(mutex_);
   void WaitUntilSettled() QUORATE_REQUIRES(mutex_);
 
-  // Called with or without it; never runs `done` inline.
+  // Answer() may be called with or without mutex_. It never runs `done` inline.
   void Answer(FindDone done, Result<Handle> result);
   void Answer(Callback<Status> done, Status status);
 
-  // Steps of operations; each ends in the next, or in Settle() or Forget(). Without mutex_.
+  // The functions below are the steps of operations. Each step ends in the next one, or in Settle()
+  // or Forget(). They are called without mutex_.
   void StartOpening(std::string name, const CatalogRecord& record, Want want);
   enum class Creation : std::uint8_t { kNew, kResumed };
   bool ReachesMost(const std::vector<ReplicaId>& members) const;
@@ -264,7 +284,7 @@ class Repositories {
   Status UseVolumeOf(const std::string& root);
   bool HasWholeLog(PartitionId partition) const;
 
-  // REQUIRES: the slot serves, is not busy, and nobody holds its repository.
+  // REQUIRES: the slot serves and is not busy, and no user holds its repository.
   void StartRemoving(Slot& slot, Callback<Status> done) QUORATE_REQUIRES(mutex_);
   void RemoveUnchanged(const std::shared_ptr<Partition>& partition, Callback<Status> done);
   void FinishRemoving(PartitionId id, const std::shared_ptr<Partition>& partition,
@@ -284,22 +304,25 @@ class Repositories {
   Catalog& catalog_;
   UnsyncedPartitions& unsynced_;
   Volumes& volumes_;
-  LimitedPool openings_;  // Runs what opens a partition or removes one.
+  LimitedPool openings_;  // Runs the tasks that open or remove a partition.
   env::Gauge& open_gauge_;
   ChangeJournal closed_;
   ChangeJournal closed_as_leader_;
 
-  mutable Mutex mutex_;  // Guards the members below. Locked before the catalog's.
+  mutable Mutex mutex_;  // Guards the members below. It is locked before the catalog's mutex.
   quorate::Condition idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
-  // The slots of creations that have no record yet. Until one has a partition, its slot has a number that no partition gets.
+  // The slots of creations that have no catalog record yet. Until a creation has a partition id,
+  // its slot has a placeholder id that no partition gets.
   std::map<std::string, PartitionId> adding_ QUORATE_GUARDED_BY(mutex_);
   std::uint64_t next_placeholder_ QUORATE_GUARDED_BY(mutex_) =
       std::numeric_limits<std::uint64_t>::max();
   std::set<PartitionId> dropping_ QUORATE_GUARDED_BY(mutex_);
   std::deque<VacancyWaiter> vacancy_waiters_ QUORATE_GUARDED_BY(mutex_);
-  std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};  // Of Evict().
-  int retries_posted_ QUORATE_GUARDED_BY(mutex_) = 0;  // On their way through the core pool.
+  // The earliest time at which Evict() searches again.
+  std::chrono::nanoseconds next_search_ QUORATE_GUARDED_BY(mutex_){0};
+  // The number of retries that are posted to the core pool and have not run yet.
+  int retries_posted_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 

@@ -185,7 +185,7 @@ void Repositories::ChooseAgain(const std::string& name, CatalogRecord record, Na
   });
 }
 
-// The slot has the number of its partition before any caller can find that in the catalog.
+// The slot has the id of its partition before any caller can find that id in the catalog.
 void Repositories::AddRecord(const std::string& name, CatalogRecord record, NameRules rules) {
   catalog_.TakeId([this, name, record = std::move(record),
                    rules](const Result<PartitionId>& id) mutable {
@@ -211,7 +211,7 @@ void Repositories::AddRecord(const std::string& name, CatalogRecord record, Name
   });
 }
 
-// Returns the number that the slot has afterwards.
+// Returns the partition id that the slot has afterwards.
 PartitionId Repositories::NumberSlot(const std::string& name, const Result<PartitionId>& id) {
   const MutexLock lock(mutex_);
   PartitionId& number = adding_.at(name);

@@ -1,6 +1,8 @@
-// UnfinishedNames finishes creations and deletions that were cut off: their node has crashed, or an error has ended them.
+// UnfinishedNames finishes creations and deletions that were interrupted by a crash of their node
+// or by an error.
 //
-// A fork that was cut off is deleted instead: only its node knew which references it should get.
+// An interrupted fork is deleted instead, because only its node knew which references it should
+// get.
 //
 // Poll() is for one thread at a time, and blocks on the store. The rest is safe from any thread.
 #pragma once
@@ -18,7 +20,7 @@ namespace quorate::cluster {
 
 class UnfinishedNames {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the UnfinishedNames.
   struct Deps {
     Catalog& catalog;
     Repositories& repositories;
@@ -31,7 +33,7 @@ class UnfinishedNames {
 
   void Poll();
 
-  // Between these two calls this node makes a fork of that name.
+  // Between BeginFork() and EndFork(), this node is creating a fork with that name.
   void BeginFork(const std::string& name);
   void EndFork(const std::string& name);
   // Deletes the fork, unless it is finished. Its name is free when `done` gets Ok.
@@ -42,7 +44,7 @@ class UnfinishedNames {
   bool IsAbandoned(const std::string& name, const CatalogRecord& fork, bool stalled) const;
 
   const Deps deps_;
-  std::set<PartitionId> seen_;  // Unfinished at the last Poll().
+  std::set<PartitionId> seen_;  // The repositories that were unfinished at the last Poll().
 
   mutable Mutex mutex_;
   std::multiset<std::string> forking_ QUORATE_GUARDED_BY(mutex_);

@@ -1,4 +1,5 @@
-// ArchiveWait lets a deletion wait until the archive has the last push. A node without a replica asks one that has.
+// ArchiveWait lets a deletion wait until the archive has the last push. A node without a replica
+// asks a node that has one.
 //
 // Safe from any thread. Calls block.
 #pragma once
@@ -17,17 +18,18 @@ namespace quorate::cluster {
 
 class ArchiveWait {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ArchiveWait.
   struct Deps {
     const ArchiveLink& archive;
     const Catalog& catalog;
     const Repositories& repositories;
     txn::TransactionManager& meta;
-    peer::Links* links;  // Null: there are no other nodes.
+    peer::Links* links;  // The links are null if there are no other nodes.
   };
   explicit ArchiveWait(const Deps& deps) : deps_(deps) {}
 
-  // As ArchiveWait::Await().
+  // Waits until the archive has the last push of the repository. Returns Ok at once if the cluster
+  // has no archive, and an error if the archive may lack a push.
   Status Await(const std::string& name) const;
 
   // Answers the calls of other nodes from now on.

@@ -20,7 +20,8 @@ namespace quorate::cluster {
 Status ForkLfsFiles(ObjectTasks& tasks, Repository& origin, const txn::Snapshot& forked,
                     Repository& fork, const ForkOptions& options, const env::WallClock& clock);
 
-// The same for the files of `origin` in `sizes`, whatever the references need.
+// Works like ForkLfsFiles(), but links the files of `origin` that `sizes` lists, whether or not the
+// references need them.
 Status LinkLfsFiles(ObjectTasks& tasks, Repository& origin,
                     const std::map<Sha256Digest, std::uint64_t>& sizes, Repository& fork,
                     const std::string& actor, const env::WallClock& clock);

@@ -125,7 +125,7 @@ void Housekeeping::Review(Partition& partition, nanoseconds now, int& looks) {
     seen.review.reset();
     seen.done = false;
   }
-  // Joins have failed on a full disk, which this erasure may free.
+  // Repacks have failed on a full disk, which this erasure may free.
   if (requests.drop > seen.drop) {
     seen.failures = 0;
     seen.not_before = now;
@@ -186,7 +186,7 @@ bool Housekeeping::MayPrune(Partition& partition, const Seen& seen) const {
   return partition.has_objects() && partition.transactions().status().leading && seen.prune_due;
 }
 
-// The packs of a new copy have no second names yet. A relative could not link what a join makes of them.
+// The packs of a new copy have no second names yet. A relative could not link what a repack makes of them.
 bool Housekeeping::KeepsPacksForRelatives(Partition& partition) const {
   return deps_.expects_relatives(partition.id()) && partition.has_objects() &&
          !partition.objects().has_dropped();

@@ -1,12 +1,13 @@
-// Housekeeping joins the packs of open repositories, so that clones stay fast and files few. It also removes objects that
-// no reference needs any more, and stamps the changes for that (history_age.h). UpkeepSweep opens the closed ones for it.
+// Housekeeping repacks open repositories, so that clones stay fast and the number of files stays
+// low. It also prunes objects that no reference needs any more, and stamps the changes for that
+// purpose (history_age.h). UpkeepSweep opens closed repositories for it.
 //
-// One store at a time on each node, with low priority, and with a pause after each job that is some
-// times as long as the job was. So housekeeping takes a small share of one processor, whatever the load.
-// Only NewForks works beside that, because pushes wait for it.
+// Each node works on one object store at a time, with low priority. After each job it pauses for a
+// multiple of the job's duration. Housekeeping therefore takes a small share of one processor,
+// whatever the load. Only NewForks runs concurrently, because pushes wait for it.
 //
-// A replica stays awake while it waits for pruning or for the erasure of removed objects (Partition::awaits_upkeep()).
-// After a failure it may sleep, and the sweep opens it again.
+// A replica stays awake while it waits for pruning or for the erasure of removed objects
+// (Partition::awaits_upkeep()). After a failure it may sleep, and the sweep opens it again.
 //
 // Poll() and has_backlog() are called on one strand. Jobs run on a strand of the storage pool.
 #pragma once
@@ -35,14 +36,16 @@ namespace quorate::cluster {
 
 class Housekeeping {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the Housekeeping.
   struct Deps {
     const NodeEnv& env;
     const ArchiveLink& archive;
     const Catalog& catalog;
     RunningTime& running_time;
-    std::chrono::microseconds grace;  // Objects that were not needed for so long are removed.
-    // Whether relatives may be about to link the packs of the replica. Quick.
+    // Objects are removed after they were not needed for this long.
+    std::chrono::microseconds grace;
+    // Returns whether related repositories may be about to link the packs of the replica. It must
+    // be quick.
     std::function<bool(PartitionId)> expects_relatives;
   };
   explicit Housekeeping(Deps deps);
@@ -50,44 +53,54 @@ class Housekeeping {
   Housekeeping(const Housekeeping&) = delete;
   Housekeeping& operator=(const Housekeeping&) = delete;
 
-  // Given all open partitions now and then: starts a job if one is due and none runs.
+  // Starts a job if one is due and none is running. Must be called periodically with all open
+  // partitions.
   void Poll(const std::vector<std::shared_ptr<Partition>>& open);
-  // Whether replicas stay awake for it, so that the next Poll() should come soon.
+  // Returns whether replicas stay awake for housekeeping, so that the next Poll() should come soon.
   bool has_backlog() const { return awake_ > 0; }
 
-  // After the partitions have stopped, which ends a job early: waits until it has. Poll() must not
-  // be called any more. Blocks; not on a thread of the pools.
+  // Waits until the running job has ended. Must be called after the partitions have stopped, which
+  // ends a job early. Poll() must not be called afterwards. Blocks, and must not be called on a
+  // thread of the pools.
   void Stop();
-  // Any thread. A repository may need housekeeping although it has applied no entry.
+  // Has Poll() examine all repositories again, because one may need housekeeping although it has
+  // applied no entry. Safe from any thread.
   void ReconsiderAll() { reconsiders_ = true; }
-  // Any thread. For how long an open replica has been due for a repack, as of the last Poll().
+  // Returns the longest time for which an open replica has been due for a repack, as of the last
+  // Poll(). Safe from any thread.
   std::chrono::nanoseconds longest_repack_wait() const { return longest_repack_wait_; }
-  // Any thread. Why the last erasure of removed objects did not fit on the disk, by partition.
+  // Returns, for each partition, why the last erasure of removed objects did not fit on the disk.
+  // Safe from any thread.
   std::map<PartitionId, std::string> ListShortages() const;
 
  private:
   struct Seen {
-    Lsn applied;                       // At the last look.
-    std::chrono::nanoseconds since{};  // When it was first seen.
+    Lsn applied;                       // The applied position at the last review.
+    std::chrono::nanoseconds since{};  // The time when `applied` was first seen.
     std::chrono::nanoseconds not_before{};
-    bool done = false;      // Nothing to gain until something else is applied.
-    bool is_asked = false;  // For all that a repack can gain, until one has run.
-    // When `done` ends, because clones may make a repack pay.
+    bool done = false;  // True if there is nothing to gain until another entry is applied.
+    // True from a request for upkeep until a repack has run that gains all it can.
+    bool is_asked = false;
+    // The time at which `done` is reset, because clones may make a repack worthwhile.
     std::optional<std::chrono::nanoseconds> review{};
-    int failures = 0;                                      // In a row.
-    std::optional<std::chrono::nanoseconds> repack_due{};  // Since when.
-    std::optional<std::chrono::nanoseconds> prune_due{};   // The same.
-    std::chrono::nanoseconds prune_poll{};  // When to look again whether something may be removed.
-    Lsn drop{};                             // The newest entry that has removed objects.
-    int repacks_left = 0;                   // So many more attempts keep it awake.
+    int failures = 0;  // The number of consecutive failures.
+    // The time since which a repack has been due.
+    std::optional<std::chrono::nanoseconds> repack_due{};
+    // The time since which a pruning has been due.
+    std::optional<std::chrono::nanoseconds> prune_due{};
+    // The time of the next check whether something may be removed.
+    std::chrono::nanoseconds prune_poll{};
+    Lsn drop{};  // The newest entry that has removed objects.
+    // The number of further repack attempts for which the replica stays awake.
+    int repacks_left = 0;
   };
   struct Outcome {
-    bool pruned = false;  // Or it cannot be done for now.
+    bool pruned = false;  // True if the job has pruned, or if pruning is impossible for now.
     bool repacked = false;
     bool was_thrifty = false;
     bool failed = false;
-    bool idle = false;    // The repack found nothing that can be done now.
-    bool erases = false;  // Removed objects still wait for their erasure.
+    bool idle = false;    // True if the repack found nothing that can be done now.
+    bool erases = false;  // True if removed objects still wait for their erasure.
   };
 
   void NoteOutcome(std::chrono::nanoseconds now);
@@ -111,11 +124,11 @@ class Housekeeping {
   const std::unique_ptr<env::Strand> strand_;
   NewForks new_forks_;
 
-  // Used by Poll() alone.
+  // Only Poll() uses the next three members.
   std::map<PartitionId, Seen> seen_;
-  PartitionId last_{};  // That had a job.
+  PartitionId last_{};  // The partition that had the last job.
   std::size_t awake_ = 0;
-  // The job owns these two while `running_` is set, and Poll() otherwise.
+  // The job owns the next two members while `running_` is set. Otherwise Poll() owns them.
   std::optional<Outcome> outcome_;
   std::chrono::nanoseconds pause_until_{0};
   std::atomic<bool> running_{false};

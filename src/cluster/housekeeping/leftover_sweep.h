@@ -1,5 +1,6 @@
-// The job that removes what pushes were receiving when the node was killed. A store does that itself when it is opened
-// (objects::ObjectStore::Open()), so the job is for the replicas that stay closed. It needs one pass after each start.
+// This job removes the data that pushes were receiving when the node was killed. A store does that
+// itself when it is opened (objects::ObjectStore::Open()), so the job is for the replicas that stay
+// closed. It needs one pass after each start.
 #pragma once
 
 #include "cluster/repositories/repositories.h"
@@ -7,7 +8,7 @@
 
 namespace quorate::cluster {
 
-// The arguments outlive the job.
+// The arguments must outlive the job.
 inline ReplicaJob MakeLeftoverSweep(env::FileSystem& files, const DataDirectory& data,
                                     const LocalRecords& records, Repositories& repositories) {
   const auto incoming = [&](PartitionId id) {

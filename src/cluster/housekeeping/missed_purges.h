@@ -19,7 +19,7 @@ namespace quorate::cluster {
 
 class MissedPurges {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the MissedPurges.
   struct Deps {
     NodeId self;
     const NodeEnv& env;
@@ -29,14 +29,16 @@ class MissedPurges {
   };
   explicit MissedPurges(const Deps& deps) : deps_(deps) {}
 
-  // These nodes have not erased what the entries up to `entry` removed. Records the read replicas among them.
+  // Records the read replicas among `missed`, which are the nodes that have not erased the objects
+  // that the entries up to `entry` removed.
   void Note(PartitionId partition, Lsn entry, const std::vector<NodeId>& missed);
-  // Now and then. Does this node's work, which may take minutes. The catalog's leader forgets that of removed nodes.
+  // Does this node's erasures, which may take minutes. The catalog's leader also deletes the keys
+  // of removed nodes. Must be called periodically.
   Status Poll();
 
  private:
   Status Finish(NodeId node);
-  // Without `expected`, any value is replaced.
+  // Writes or deletes the key. If `expected` is `nullopt`, any present value is replaced.
   Status Store(const std::string& key, const std::optional<std::optional<std::string>>& expected,
                const std::optional<std::string>& value);
 

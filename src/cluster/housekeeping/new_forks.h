@@ -1,8 +1,8 @@
 // NewForks removes the inherited objects of the forks that this node leads.
 //
-// Clients wait for that, so it runs beside other housekeeping, and takes one fork after the other without a pause. Two
-// origins are served at once, so that the first fork of a large one holds up no other. The forks of one origin take turns,
-// because each uses what the one before has read.
+// Clients wait for that, so it runs beside other housekeeping, and takes one fork after the other
+// without a pause. Two origins are served at once, so that the first fork of a large one delays no
+// other fork. The forks of one origin take turns, because each uses what the one before has read.
 //
 // Safe from any thread. Jobs run on the remote pool, because they wait for a second witness.
 #pragma once
@@ -26,17 +26,17 @@ namespace quorate::cluster {
 
 class NewForks {
  public:
-  // `env` and `catalog` outlive it. `prune` blocks, and throws nothing.
+  // `env` and `catalog` must outlive this object. `prune` may block, and must not throw.
   NewForks(const NodeEnv& env, const Catalog& catalog, std::function<Status(Partition&)> prune);
 
   NewForks(const NewForks&) = delete;
   NewForks& operator=(const NewForks&) = delete;
 
-  // Given all open partitions now and then.
+  // Must be called periodically with all open partitions.
   void Poll(const std::vector<std::shared_ptr<Partition>>& open);
-  // Whether a job for it waits or runs.
+  // Returns whether a job for the fork is waiting or running.
   bool HasJob(PartitionId fork) const;
-  // Like Housekeeping::Stop().
+  // Works like Housekeeping::Stop().
   void Stop();
 
  private:
@@ -47,8 +47,8 @@ class NewForks {
   };
   struct Attempts {
     bool has_job = false;
-    int failures = 0;  // In a row.
-    Lsn applied{};     // Before the last attempt.
+    int failures = 0;  // The number of consecutive failures.
+    Lsn applied{};     // The applied position before the last attempt.
     std::chrono::nanoseconds not_before{};
   };
 

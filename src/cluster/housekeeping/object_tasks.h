@@ -1,10 +1,11 @@
-// ObjectTasks has every node that has a replica do something with its objects, which are files of its own:
+// ObjectTasks runs a task on the object files of every replica of a repository. Each node has its
+// own files:
 //
 //   Share     links the objects of a repository for a fork of it
-//   Unshare   gives it packs of its own again
+//   Unshare   gives a repository packs of its own again
 //   Erase     removes the bytes of objects that an entry of the log has removed
 //
-// Safe from any thread; calls block, the last two for minutes.
+// Safe from any thread. Calls block, and Unshare() and Erase() may take minutes.
 #pragma once
 
 #include <functional>
@@ -28,35 +29,39 @@ namespace quorate::cluster {
 
 class ObjectTasks {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ObjectTasks.
   struct Deps {
     const NodeEnv& env;
     kv::Store& store;
     Repositories& repositories;
     NodeId self;
-    peer::Links* links;  // Null: there are no other nodes.
+    peer::Links* links;  // The links are null if there are no other nodes.
     std::function<bool(NodeId)> has_slow_disk;
   };
   explicit ObjectTasks(const Deps& deps) : deps_(deps) {}
 
-  // Every member of the fork's group gets the objects that the origin had at `lsn`. kUnavailable: most of them did not.
+  // Gives every member of the fork's group the objects that the origin had at `lsn`. Returns
+  // kUnavailable if most members did not get them.
   Status Share(Repository& origin, Lsn lsn, Repository& fork);
-  // The members link these LFS files of the origin. A member that fails copies them when an entry names them.
+  // Has the members of the fork's group link these LFS files of the origin. A member that fails
+  // copies them when an entry names them.
   void ShareLfsFiles(Repository& origin, const std::vector<Sha256Digest>& ids, Repository& fork);
-  // The other members repack with RepackOptions::unshares, while this node does `here`. Returns those that failed, or were still
-  // at work when `cancelled` ended the wait.
+  // Has the other members repack with RepackOptions::unshares, while this node runs `here`. Returns
+  // the nodes that failed, or were still working when `cancelled` ended the wait.
   std::vector<NodeId> Unshare(Repository& repository, const std::function<void()>& here,
                               const std::stop_token& cancelled);
-  // On all nodes, because the store of a former member may still have the bytes. Returns those that did not answer, or failed.
-  // The other nodes erase in all packs.
+  // Erases removed objects on all nodes, because the store of a former member may still have the
+  // bytes. Returns the nodes that failed or did not answer. This node erases as `here` specifies,
+  // and the other nodes erase in all packs.
   std::vector<NodeId> Erase(Repository& repository, Lsn entry, Erasure here,
                             const std::function<void(std::string_view)>& on_step);
 
-  // The part of this node.
+  // Does this node's part of Erase().
   Status EraseHere(PartitionId partition, Lsn entry, Erasure erasure = Erasure::kAllPacks);
-  // Called after Erase on this node: others may have copies of the objects. Any thread.
+  // Sets a callback that runs after each erasure on this node, because other components may have
+  // copies of the objects. It runs on any thread.
   void OnErased(std::function<void()> forget);
-  // Calls that.
+  // Runs the callback that OnErased() has set.
   void ForgetCopies();
 
   // Answers the calls of other nodes from now on. While `check_disks` fails, this node takes no part in their forks.
@@ -68,8 +73,8 @@ class ObjectTasks {
   Status UnshareHere(PartitionId partition);
   Status LinkLfsFilesHere(const internal::ShareLfsFilesRequest& call);
   Status EraseWithoutReplica(PartitionId partition);
-  // Does `here`, and has `others` do the same. Returns those that failed. As long as these are at most
-  // `dispensable`, nodes that are late count as failed.
+  // Runs `here`, and sends `others` the call that does the same. Returns the nodes that failed.
+  // Late nodes count as failed as long as at most `dispensable` nodes have then failed.
   std::vector<NodeId> OnAll(Repository& repository, const std::vector<NodeId>& others,
                             std::string_view method, const std::string& request,
                             std::size_t dispensable, const std::function<Status()>& here,

@@ -39,7 +39,7 @@ class RpcServer;
 
 class Quotas {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the Quotas.
   struct Deps {
     const NodeEnv& env;
     const access::AccessTable& access;
@@ -49,13 +49,13 @@ class Quotas {
     const PartitionRegistry& registry;
     Repositories& repositories;
     const ReplicaQueue::Deps& queues;
-    peer::Links* links;               // Null for a node that stands alone for ever.
-    std::chrono::nanoseconds period;  // Of the surveys.
+    peer::Links* links;               // The links are null for a node that never joins a cluster.
+    std::chrono::nanoseconds period;  // The time between surveys.
   };
   struct ScopeUsage {
     std::uint64_t bytes = 0;
     std::uint64_t repositories = 0;
-    std::uint64_t unknown = 0;  // Repositories that no node has reported.
+    std::uint64_t unknown = 0;  // The number of repositories that no node has reported.
     std::string largest{};
     std::uint64_t largest_bytes = 0;
   };
@@ -63,27 +63,30 @@ class Quotas {
 
   explicit Quotas(const Deps& deps) : deps_(deps) {}
 
-  // These read memory only. The second is for a repository that does not exist yet.
+  // LimitsOf() and LimitsOfNew() read only memory. LimitsOfNew() is for a repository that does not
+  // exist yet.
   std::vector<txn::ByteLimit> LimitsOf(PartitionId partition) const;
   std::vector<txn::ByteLimit> LimitsOfNew(const std::string& name) const;
 
-  // The rest blocks, for some seconds if a node does not answer.
+  // The functions below block, for some seconds if a node does not answer.
 
   // Returns a txn::QuotaRefusal() unless all bytes of a fork or a renamed repository fit into the quotas of `name`.
   // Quotas that cover its `former` name do not count.
   Status CheckArrival(Repository& repository, const std::string& name,
                       const std::string& former = {});
-  // Asks all nodes now. Scopes without repositories are missing.
+  // Asks all nodes now. The result omits scopes without repositories.
   UsageByScope Survey() { return Survey(/*fresh=*/true); }
-  // Every second, on one thread. Surveys when that is due, if any quota limits a total.
+  // Runs a survey if one is due and any quota limits a total. Must be called every second, on one
+  // thread.
   void Poll();
 
   void Register(RpcServer& rpc);
 
  private:
-  using Count = std::pair<Lsn, std::uint64_t>;  // An applied position, and the bytes there.
+  // An applied position, and the repository's bytes at that position.
+  using Count = std::pair<Lsn, std::uint64_t>;
   using Report = std::map<PartitionId, Count>;
-  // A process, and a position in its here_changes_.
+  // Identifies a process, and a position in that process's here_changes_.
   struct Cursor {
     std::uint64_t run = 0;
     std::uint64_t position = 0;
@@ -95,12 +98,13 @@ class Quotas {
   struct Counted {
     Count count{};
     std::string name{};
-    std::set<std::string> scopes{};  // Whose sums include it.
+    std::set<std::string> scopes{};  // The scopes whose sums include the repository.
   };
   struct Sum {
     std::uint64_t bytes = 0;
     std::uint64_t unknown = 0;
-    // Its repositories by the complement of their bytes, so the largest is the first.
+    // The scope's repositories, ordered by the complement of their bytes, so that the largest is
+    // first.
     std::set<std::tuple<std::uint64_t, std::string, PartitionId>> ranking{};
   };
 
@@ -124,18 +128,19 @@ class Quotas {
   const Deps deps_;
   const std::uint64_t run_ = deps_.env.random.Next() | 1U;  // Identifies this process in cursors.
 
-  // Used by Poll() alone.
+  // Only Poll() uses the next two members.
   std::set<std::string> polled_scopes_;
   std::chrono::nanoseconds next_poll_{0};
 
   Mutex reporting_;  // Held while the replicas of this node are counted. Locked before mutex_.
   std::chrono::nanoseconds here_expires_ QUORATE_GUARDED_BY(reporting_){0};
 
-  mutable Mutex mutex_;                                      // Locked before the catalog's.
-  std::set<std::string> scopes_ QUORATE_GUARDED_BY(mutex_);  // Those that have a quota.
+  mutable Mutex mutex_;  // This mutex is locked before the catalog's.
+  std::set<std::string> scopes_ QUORATE_GUARDED_BY(mutex_);  // The scopes that have a quota.
   Report here_ QUORATE_GUARDED_BY(mutex_);
   ChangeJournal here_changes_;
-  std::map<NodeId, Cursor> cursors_ QUORATE_GUARDED_BY(mutex_);  // This node is 0.
+  // The cursor for each node. This node has the key 0.
+  std::map<NodeId, Cursor> cursors_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, Counted> counted_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, Sum> sums_ QUORATE_GUARDED_BY(mutex_);
 

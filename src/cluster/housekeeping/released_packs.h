@@ -19,7 +19,7 @@ namespace quorate::cluster {
 
 class ReleasedPacks {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ReleasedPacks.
   struct Deps {
     const NodeEnv& env;
     const DataDirectory& data;
@@ -29,9 +29,10 @@ class ReleasedPacks {
   };
   explicit ReleasedPacks(const Deps& deps) : deps_(deps) {}
 
-  // While the catalog still has the partition. Any thread. Does not block.
+  // Records that a replica is leaving this node. Must be called while the catalog still has the
+  // partition. Safe from any thread. Does not block.
   void NoteLeaving(PartitionId partition);
-  // Every few seconds, on one thread at a time. Blocks.
+  // Must be called every few seconds, on one thread at a time. Blocks.
   void Poll(Repositories& repositories);
 
  private:

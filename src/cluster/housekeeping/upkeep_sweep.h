@@ -4,7 +4,7 @@
 // A pass over all replicas begins at each start, and then hourly. The most overdue ones are opened first, a few at a time,
 // and each at most once an hour. Every voter of a group may do that: the leader prunes, and its PruneRecord reaches all.
 //
-// For one thread at a time. Blocks.
+// One thread at a time may call it. Calls block.
 #pragma once
 
 #include <string>
@@ -20,7 +20,7 @@ namespace quorate::cluster {
 
 class UpkeepSweep {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the UpkeepSweep.
   struct Deps {
     const NodeOptions& options;
     const NodeEnv& env;
@@ -32,7 +32,7 @@ class UpkeepSweep {
   };
   explicit UpkeepSweep(const Deps& deps) : deps_(deps) {}
 
-  // Every few seconds.
+  // Must be called every few seconds.
   void Continue();
 
  private:

@@ -3,8 +3,8 @@
 // A pack is named after its bytes. As soon as one relative has an intact file of that name, for example from a copy, one
 // pass gives it to all others. It verifies the file once, and opens no sleeping replica (docs/decisions/0086).
 //
-// Nothing is stored: a start reads the files again.
-// Relink() is for one thread at a time. The rest is safe from any thread. Calls block on the disk.
+// The class stores no state on disk: after a start, the files are read again. Relink() is for one
+// thread at a time. The rest is safe from any thread. Calls block on the disk.
 #pragma once
 
 #include <atomic>
@@ -32,7 +32,7 @@ namespace quorate::cluster {
 
 class DamagedPacks {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the DamagedPacks.
   struct Deps {
     const NodeEnv& env;
     const DataDirectory& data;
@@ -50,27 +50,30 @@ class DamagedPacks {
 
   explicit DamagedPacks(Deps deps) : deps_(std::move(deps)) {}
 
-  // Notes that the file is damaged. Returns its links in replicas that are in use, unless they were known.
+  // Records that the file is damaged. Returns its links in replicas that are in use, except for
+  // links that were already known.
   std::vector<Link> Add(const Link& damaged);
-  // Returns the links that forks and copies have made since.
+  // Returns the links to damaged files that forks and copies have made since the damage was
+  // recorded.
   std::vector<Link> FindNewLinks();
-  // A check has found the replica whole.
+  // Forgets the links of a replica that a check has found intact.
   void Forget(StorageId storage_id);
-  // Whether another replica than this one links a damaged file.
+  // Returns whether a replica other than `storage_id` links a damaged file.
   bool HasOtherThan(StorageId storage_id) const;
 
   // Replaces the links for which a relative has an intact file. Returns the replicas that have no damaged link left.
   std::vector<StorageId> Relink(const std::stop_token& cancelled);
-  // Changes before and after each replacement.
+  // Returns a counter that changes before and after each replacement.
   std::uint64_t generation() const { return generation_; }
 
  private:
-  // The first origin of the family, and objects::NameOfCopy() of the file.
+  // A key consists of the first origin of the family, and objects::NameOfCopy() of the file.
   using Key = std::pair<PartitionId, std::string>;
   using Paths = std::map<StorageId, std::string>;
   struct File {
     Paths links{};
-    std::set<StorageId> reported{};  // Also those that a check has found whole since.
+    // The replicas that were reported, including those that a check has found intact since.
+    std::set<StorageId> reported{};
   };
 
   std::optional<std::string> FindFile(StorageId storage_id, const std::string& name) const;
@@ -85,7 +88,7 @@ class DamagedPacks {
 
   const Deps deps_;
   std::atomic<std::uint64_t> generation_{0};
-  std::chrono::nanoseconds relink_due_{0};  // Used by Relink().
+  std::chrono::nanoseconds relink_due_{0};  // Only Relink() uses this member.
   mutable Mutex mutex_;
   std::map<Key, File> files_ QUORATE_GUARDED_BY(mutex_);
 };

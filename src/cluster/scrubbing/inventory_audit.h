@@ -4,7 +4,7 @@
 // It opens only a replica that differs, has a damaged derived index, or has no verified inventory yet. The open replica
 // reports its damage itself (Finding).
 //
-// ReplicaQueue has the rules for threads.
+// The threading rules of ReplicaQueue apply.
 #pragma once
 
 #include "cluster/common/node_env.h"
@@ -20,7 +20,7 @@ Status VerifyInventory(Repository& repository, const env::Cancelled& cancelled);
 
 class InventoryAudit {
  public:
-  // The references outlive it.
+  // The referenced objects must outlive the InventoryAudit.
   InventoryAudit(const ReplicaQueue::Deps& queues, const NodeEnv& env, const DataDirectory& data);
 
   // One run of the queue examines one replica, and may take minutes.

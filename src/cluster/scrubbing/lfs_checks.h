@@ -1,5 +1,5 @@
-// The part of `repo fsck` that is about LFS files. Both functions block, and do nothing in a repository that never had
-// a file. Their errors mean that the check could not be made.
+// These functions are the part of `repo fsck` that checks LFS files. Both block, and do nothing in
+// a repository that never had an LFS file. An error means that the check could not be made.
 #pragma once
 
 #include "base/result.h"
@@ -13,7 +13,8 @@ namespace quorate::cluster {
 Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
                      objects::FsckReport& report);
 
-// Counts the files, and lists the pointers that have none. All replicas agree on that.
+// Counts the files, and lists the pointers that have no file. The result is the same on all
+// replicas.
 Status FindLostLfsFiles(Repository& repository, const CheckOptions& options, CheckReport& report);
 
 }  // namespace quorate::cluster

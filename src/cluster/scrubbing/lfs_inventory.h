@@ -1,7 +1,7 @@
 // LfsInventory compares the LFS files of each replica that has opened with their records, in the background. It looks only
 // at names and sizes. Scrubbing reads the bytes.
 //
-// One thread at a time; blocks on the disk.
+// One thread at a time may call it. Calls block on the disk.
 #pragma once
 
 #include <cstddef>
@@ -19,14 +19,14 @@ namespace quorate::cluster {
 
 class LfsInventory {
  public:
-  // Called at most once for each opening of a partition.
+  // The callback runs at most once for each opening of a partition.
   using OnDamage = std::function<void(PartitionId, const Error&)>;
 
-  // `files` outlives it.
+  // `files` must outlive the LfsInventory.
   LfsInventory(env::FileSystem& files, OnDamage on_damage)
       : files_(files), on_damage_(std::move(on_damage)) {}
 
-  // Once a second, with all open partitions. Looks at some thousand files.
+  // Compares the next few thousand files. Must be called once a second with all open partitions.
   void Continue(const std::vector<std::shared_ptr<Partition>>& open);
 
  private:
@@ -34,7 +34,8 @@ class LfsInventory {
 
   env::FileSystem& files_;
   const OnDamage on_damage_;
-  // A range has the files whose ids begin with the same byte.
+  // The number of ranges that are left for each partition. A range consists of the files whose ids
+  // begin with the same byte.
   std::map<std::weak_ptr<Partition>, int, std::owner_less<>> ranges_left_;
 };
 

@@ -28,27 +28,29 @@ namespace quorate::cluster {
 
 class PackScanner {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the PackScanner.
   struct Deps {
     const NodeEnv& env;
     const DataDirectory& data;
     const kv::Store& store;
-    std::chrono::microseconds interval;  // From the beginning of one pass to that of the next.
-    // Returns the replicas in use, ascending. Some may have no folder.
+    // The time from the beginning of one pass to the beginning of the next.
+    std::chrono::microseconds interval;
+    // Returns the storage ids of the replicas in use, in ascending order. Some replicas may have no
+    // folder.
     std::function<std::vector<StorageId>()> list_replicas;
     // Returns `nullopt` if the data is not a replica in use.
     std::function<std::optional<git::ObjectFormat>(StorageId storage_id)> find_format;
-    // A file or folder cannot be read, or a power cut may have torn it.
+    // Is called when a file or folder cannot be read, or a power cut may have torn it.
     std::function<void(StorageId storage_id, const Error& why)> on_suspicion;
-    // The pack or pack index at `path` is damaged.
+    // Is called when the pack or pack index at `path` is damaged.
     std::function<void(StorageId storage_id, const std::string& path, const Error& why)>
         on_damaged_pack;
     std::function<void(StorageId storage_id, const Error& why)> on_damaged_lfs_file;
-    // For a derived index (objects/derived_indexes.h).
+    // Is called when a derived index is damaged (objects/derived_indexes.h).
     std::function<void(StorageId storage_id)> on_damaged_index;
     // If set, a pass begins whenever this returns true, and DATA/scrub is not used.
     std::function<bool()> is_wanted{};
-    // Changes when a damaged file is replaced under its name.
+    // Returns a counter that changes when a damaged file is replaced under the same name.
     std::function<std::uint64_t()> generation;
     bool reads_only_packs = false;
   };
@@ -58,14 +60,16 @@ class PackScanner {
   PackScanner(const PackScanner&) = delete;
   PackScanner& operator=(const PackScanner&) = delete;
 
-  // Reads about `bytes_max` more, if a pass is due or under way.
+  // Reads about `bytes_max` more bytes, if a pass is due or under way.
   Status Continue(std::uint64_t bytes_max);
-  // Whether a pass is under way. On the thread of Continue().
+  // Returns whether a pass is under way. Must be called on the thread of Continue().
   bool is_in_pass() const { return listed_; }
 
-  // Every pack was read, or has arrived, since this time. Nothing: no pass has ended yet.
+  // Returns the time since which every pack was read or has arrived, or `nullopt` if no pass has
+  // ended yet.
   std::optional<std::chrono::microseconds> checked_since() const;
-  // The same, but before the end of the first pass its beginning, or the start of this process.
+  // Returns checked_since() if a pass has ended. Otherwise it returns the beginning of the first
+  // pass, or the start of this process if no pass has begun.
   std::chrono::microseconds counted_since() const;
 
  private:
@@ -93,23 +97,26 @@ class PackScanner {
   const Deps deps_;
   const std::chrono::microseconds started_ = deps_.env.wall.Now();
 
-  // These three are stored. Times count from 1970, and 0 is none.
-  std::atomic<std::chrono::microseconds> last_pass_{};  // When the last complete pass began.
-  std::atomic<std::chrono::microseconds> this_pass_{};  // When the one under way began.
-  StorageId storage_id_{};                              // Of the replica that is being read.
+  // The next three members are stored in DATA/scrub. Times count from 1970, and 0 means that there
+  // is no such pass.
+  std::atomic<std::chrono::microseconds> last_pass_{};  // The start of the last complete pass.
+  std::atomic<std::chrono::microseconds> this_pass_{};  // The start of the running pass.
+  StorageId storage_id_{};                              // The replica that is being read.
 
-  bool listed_ = false;                // storage_ids_ belongs to this pass.
-  std::deque<StorageId> storage_ids_;  // That are still to be read.
+  bool listed_ = false;                // True if storage_ids_ belongs to this pass.
+  std::deque<StorageId> storage_ids_;  // The replicas that are still to be read.
   git::ObjectFormat format_ = git::ObjectFormat::kSha1;
-  std::deque<std::string> files_;  // Of storage_id_. The first one is being read.
+  // The remaining files of storage_id_. The first one is being read.
+  std::deque<std::string> files_;
   std::uint64_t offset_ = 0;
   std::optional<git::TrailerCheck> check_;
   // The LFS files of storage_id_ follow its packs. They are listed by the first byte of their ids.
   int lfs_ranges_left_ = 0;
   std::deque<Sha256Digest> lfs_files_;
   std::optional<Sha256Hasher> lfs_hasher_;
-  std::map<NameAndSize, SharedFile> shared_;  // That this pass has read.
-  std::uint64_t generation_ = 0;              // For which shared_ and check_ hold.
+  // The files with several names that this pass has read.
+  std::map<NameAndSize, SharedFile> shared_;
+  std::uint64_t generation_ = 0;  // The generation for which shared_ and check_ are valid.
   std::chrono::nanoseconds saved_at_{0};
 };
 

@@ -7,12 +7,13 @@
 //     │
 //     └──► wait until it serves again, and check it once more
 //
-// One replica at a time. That of this node comes last, after the caller has its answer. A check gives a replica up only if
-// all voters have answered, unless an earlier process of this node had given it up already.
+// Replicas are replaced one at a time. The replica of this node comes last, after the caller has
+// its answer. A check gives a replica up only if all voters have answered, unless an earlier
+// process of this node had given it up already.
 //
 // Each replica gets ten seconds to apply what was committed when the check began. Otherwise it counts as not checked.
 //
-// Safe from any thread. Everything blocks, for hours with a very large repository.
+// Safe from any thread. All calls block, for hours with a very large repository.
 #pragma once
 
 #include <chrono>
@@ -43,34 +44,37 @@ namespace quorate::cluster {
 
 class ReplicaChecks {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ReplicaChecks.
   struct Deps {
     const NodeEnv& env;
     const PartitionRegistry& registry;
     Repositories& repositories;
     NodeId self;
     std::string views;   // A folder for views (git/view.h).
-    peer::Links* links;  // Null: there are no other nodes.
-    // The node has been removed from the cluster. Only called if there are other nodes.
+    peer::Links* links;  // The links are null if there are no other nodes.
+    // Returns whether the node was removed from the cluster. It is called only if there are other
+    // nodes.
     std::function<bool(NodeId)> is_removed;
-    // Answers that were made of damaged objects.
+    // Drops cached answers, which may have been built from damaged objects.
     std::function<void()> forget_answers;
-    // The rest is about the replica of this node. What earlier checks and readers have found:
+    // The remaining callbacks concern the replica of this node. `verdict_on` returns the damage
+    // that earlier checks and readers have found.
     std::function<DamageVerdict(PartitionId)> verdict_on;
-    // A complete check has found this damage, or none.
+    // Is called after a complete check, with the damage that it has found, if any.
     std::function<void(PartitionId, KnownDamage)> on_checked;
-    // It needs a copy, and the replicas of these nodes do not.
+    // Is called when the replica needs a copy, and the replicas on the nodes `better` do not.
     std::function<void(PartitionId, const std::vector<NodeId>& better)> on_compared;
-    // It is about to be fenced.
+    // Is called when the replica is about to be fenced.
     std::function<void(PartitionId)> on_given_up;
   };
   explicit ReplicaChecks(const Deps& deps) : deps_(deps) {}
 
   Result<CheckReport> Run(Repository& repository, const CheckOptions& options);
 
-  // The replica of this node is damaged, and another one is intact.
+  // Gives up the replica of this node, because it is damaged and another replica is intact.
   void GiveUp(Repository& repository);
-  // The same for a replica that does not open. False: its group does not serve without it, so it stays.
+  // Gives up a replica that cannot be opened. Returns false and keeps the replica if its group does
+  // not serve without it.
   bool GiveUpUnreadable(PartitionId partition, const Error& why, const std::stop_token& cancelled);
   // If the replica of this node leads, asks a voter on one of the nodes `better` to take over. Returns whether it has asked.
   bool HandOver(PartitionId partition, const std::vector<NodeId>& better);
@@ -101,14 +105,16 @@ class ReplicaChecks {
   bool WasReplacedSinceCheck(PartitionId partition, NodeId caller);
 
   const Deps deps_;
-  Mutex mutex_;  // Guards what follows.
-  std::map<PartitionId, std::stop_source> running_
-      QUORATE_GUARDED_BY(mutex_);  // Checks for other nodes.
-  // The last check for that node has found damage here, so it may ask for a replacement.
+  Mutex mutex_;  // Guards the members below.
+  // The checks that run on behalf of other nodes.
+  std::map<PartitionId, std::stop_source> running_ QUORATE_GUARDED_BY(mutex_);
+  // Each pair is a partition and a node whose last check has found damage here. That node may ask
+  // for a replacement.
   std::set<std::pair<PartitionId, NodeId>> reported_ QUORATE_GUARDED_BY(mutex_);
 };
 
-// Adds a damage to replicas whose references are not those that most have. `replicas` and `answers` go together.
+// Marks as damaged the replicas whose references differ from those of most replicas. `replicas` and
+// `answers` are parallel lists.
 void CompareReferences(const std::vector<internal::CheckReplicaResponse>& answers,
                        std::vector<CheckedReplica*>& replicas);
 

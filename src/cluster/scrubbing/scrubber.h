@@ -16,8 +16,9 @@
 // Suspects and verdicts are durable (scrubbing/suspects_file.h). A verdict lasts until a check finds the replica whole, or
 // its data is deleted. After a start, Confirm() checks each suspect again.
 //
-// Scan(), ScanFamilies(), Confirm() and Examine() are each for one thread at a time, and block. The rest is safe from any thread.
-// AddSuspect() and the functions Note...() wait for the disk if they change a verdict.
+// Scan(), ScanFamilies(), Confirm() and Examine() are each for one thread at a time, and block. The
+// rest is safe from any thread. AddSuspect() and the Note...() functions wait for the disk if they
+// change a verdict.
 #pragma once
 
 #include <chrono>
@@ -49,7 +50,7 @@ namespace quorate::cluster {
 
 class Scrubber {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the Scrubber.
   struct Deps {
     const NodeOptions& options;
     const NodeEnv& env;
@@ -61,9 +62,9 @@ class Scrubber {
     Repositories& repositories;
     ReplicaChecks& checks;
     const ReplicaQueue::Deps& queues;
-    // Reported as damage of the meta partition, which has no objects.
+    // Damage of the store is reported as damage of the meta partition, which has no objects.
     const StoreDamage& store_damage;
-    // Whether other nodes should serve the clients of a partition.
+    // Sets whether other nodes should serve the clients of a partition.
     std::function<void(PartitionId partition, bool diverts)> divert;
     // Drops cached answers, and has housekeeping rebuild the indexes.
     std::function<void()> on_indexes_discarded;
@@ -74,21 +75,21 @@ class Scrubber {
   explicit Scrubber(const Deps& deps);
 
   void Register(RpcServer& rpc);
-  // Applies the stored verdicts. Once, as soon as `divert` can be called.
+  // Applies the stored verdicts. Must be called once, as soon as `divert` can be called.
   void DivertDamaged();
 
-  // Once a second.
+  // Scan() and ScanFamilies() must be called once a second.
   Status Scan();
   Status ScanFamilies();
-  // Now and then. Checks the next suspects on all nodes. May take hours.
+  // Checks the next suspects on all nodes, which may take hours. Must be called periodically.
   Status Confirm();
   // Has Confirm() check the data under `storage_id`.
   void AddSuspect(StorageId storage_id, const Error& why);
   Status Examine() { return audit_.queue().Run(cancel_.get_token()); }
   void Note(StorageId storage_id, Finding finding, std::string_view reason);
-  // Before each request: sets objects::DamageWatch::is_known().
+  // Sets objects::DamageWatch::is_known() for the repository. Must be called before each request.
   void PassVerdictTo(Repository& repository) const;
-  // These four are for ReplicaChecks::Deps.
+  // The next four functions implement the callbacks of ReplicaChecks::Deps.
   DamageVerdict VerdictOn(PartitionId partition) const;
   void NoteChecked(PartitionId partition, KnownDamage damage);
   void NoteCompared(PartitionId partition, const std::vector<NodeId>& better);
@@ -96,7 +97,8 @@ class Scrubber {
   // Ends the check of Confirm() soon, and begins no other.
   void Cancel() { cancel_.request_stop(); }
 
-  // Whether the replica is fenced for a copy. With `counts_checks`, also whether a check may still decide that.
+  // Returns whether the replica is fenced and waits for a copy. With `counts_checks`, it also
+  // returns true if a check may still fence the replica.
   bool AwaitsRepair(PartitionId partition, bool counts_checks) const;
   // Sets `checked`, `damaged` and `disputed`.
   void Describe(ReplicaFindings& findings) const;
@@ -105,10 +107,12 @@ class Scrubber {
  private:
   struct Suspect {
     DamageVerdict verdict{};
-    bool logged = false;           // That Confirm() could not replace it.
-    std::vector<NodeId> better{};  // Their replicas had all objects at the last check.
+    // True if the log already reports that Confirm() could not replace the replica.
+    bool logged = false;
+    std::vector<NodeId> better{};  // The nodes whose replicas had all objects at the last check.
     std::chrono::nanoseconds hand_over_due{0};
-    std::chrono::nanoseconds relatives_wait_until{0};  // For its copy.
+    // Until this time, relatives wait for the copy of this replica.
+    std::chrono::nanoseconds relatives_wait_until{0};
     std::chrono::nanoseconds due{0};
     std::chrono::nanoseconds pause{0};
   };
@@ -152,18 +156,20 @@ class Scrubber {
   InventoryAudit audit_;
   std::stop_source cancel_;
 
-  Mutex
-      save_mutex_;  // Held while the file is written, which Describe() must not wait for. Locked before mutex_.
+  // This mutex is held while the file is written, so that Describe() need not wait for the write.
+  // It is locked before mutex_.
+  Mutex save_mutex_;
   DamageVerdicts saved_ QUORATE_GUARDED_BY(save_mutex_);
   bool save_failed_ QUORATE_GUARDED_BY(save_mutex_) = false;
 
   mutable Mutex mutex_;
   std::map<StorageId, Suspect> suspects_ QUORATE_GUARDED_BY(mutex_);
   std::set<StorageId> disputed_ QUORATE_GUARDED_BY(mutex_);
-  // The same. Their relatives wait for family_scanner_.
+  // The newly damaged replicas whose relatives wait for family_scanner_.
   std::set<StorageId> newly_damaged_ QUORATE_GUARDED_BY(mutex_);
-  std::set<StorageId> untraced_ QUORATE_GUARDED_BY(mutex_);  // The same. They wait for tracer_.
-  // The same. Their relatives, which are diverted meanwhile.
+  // The damaged replicas that wait for tracer_.
+  std::set<StorageId> untraced_ QUORATE_GUARDED_BY(mutex_);
+  // The relatives of damaged replicas. They are diverted until tracer_ has finished.
   std::set<StorageId> may_link_damage_ QUORATE_GUARDED_BY(mutex_);
 };
 

@@ -19,7 +19,7 @@ std::string PathOfSuspects(const std::string& data) {
   return data + "/suspects";
 }
 
-// The file has the numbers first, and then the verdicts (docs/formats/data_directory.md).
+// The file has the storage ids first, and then the verdicts (docs/formats/data_directory.md).
 std::string EncodeSuspects(const DamageVerdicts& suspects) {
   std::string ids;
   std::string verdicts;

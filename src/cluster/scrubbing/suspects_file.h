@@ -1,6 +1,8 @@
-// The file DATA/suspects: the replicas of this node that need a check, and the damage that is known in them.
+// The file DATA/suspects lists the replicas of this node that need a check, and the damage that is
+// known in them.
 //
-// docs/formats/data_directory.md, docs/decisions/0074-known-damage-is-advice.md. Both functions block.
+// See docs/formats/data_directory.md and docs/decisions/0074-known-damage-is-advice.md. Both
+// functions block.
 #pragma once
 
 #include <cstdint>
@@ -13,12 +15,12 @@
 
 namespace quorate::cluster {
 
-// From the lightest to the heaviest.
+// The kinds of damage are ordered from the lightest to the heaviest.
 enum class KnownDamage : std::uint8_t {
   kNone,        // The replica is only suspected.
-  kUnreadable,  // Its check fails with an error.
-  kLfsFiles,    // No other replica has delivered them.
-  kReferences,  // They differ from those of the other replicas.
+  kUnreadable,  // The replica's check fails with an error.
+  kLfsFiles,    // LFS files are damaged, and no other replica has delivered them.
+  kReferences,  // The references differ from those of the other replicas.
   kObjects,
 };
 
@@ -39,7 +41,8 @@ using DamageVerdicts = std::map<StorageId, DamageVerdict>;
 
 // `data` is the data directory. Skips lines that it cannot parse. A missing file is empty.
 Result<DamageVerdicts> LoadSuspects(const std::string& data, env::FileSystem& files);
-// Durable when it returns. After a crash the file is the old or the new one.
+// Writes the file, which is durable when the call returns. After a crash, the file has either its
+// old or its new content.
 Status SaveSuspects(const DamageVerdicts& suspects, const std::string& data,
                     env::FileSystem& files);
 

@@ -1,5 +1,6 @@
-// CatalogNotices tells other nodes of a change of the catalog and waits for them, so that a client which
-// goes to another node next finds the change there. A node that misses a notice learns it from the log.
+// CatalogNotices notifies other nodes of a change of the catalog and waits for them, so that a
+// client which goes to another node next finds the change there. A node that misses a notice learns
+// it from the log.
 //
 // Safe from any thread.
 #pragma once
@@ -20,7 +21,7 @@ namespace quorate::cluster {
 
 class CatalogNotices {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the CatalogNotices.
   struct Deps {
     NodeId self;
     const NodeEnv& env;
@@ -45,8 +46,8 @@ class CatalogNotices {
   // Runs `done` when all nodes that can be reached have seen that the repository is deleted, so that
   // none of them serves it any more. A node whose disk does not answer is left out.
   void DeletedElsewhere(const std::string& name, Callback<> done);
-  // Returns once all nodes that can be reached have applied what was committed to the meta partition
-  // before this call. Returns the others. Blocks.
+  // Returns once all nodes that can be reached have applied what was committed to the meta
+  // partition before this call. The result lists the other nodes. Blocks.
   std::vector<NodeId> ShareCatalog();
 
  private:

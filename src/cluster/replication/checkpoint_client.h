@@ -1,7 +1,7 @@
 // CheckpointClient asks another node about one checkpoint of a partition (checkpoint_source.h).
 //
-// A call is repeated after a lost connection, so a transfer continues where it was. One thread at a time;
-// calls block.
+// A call is repeated after a lost connection, so a transfer continues where it was. One thread at a
+// time may call it. Calls block.
 #pragma once
 
 #include <chrono>
@@ -29,7 +29,8 @@ namespace quorate::cluster {
 
 class CheckpointClient final : public objects::ObjectSource {
  public:
-  // All outlive it. The functions are those of CopyRequest, and may be null.
+  // The referenced objects must outlive the CheckpointClient. `cancelled` and `on_piece` are those
+  // of CopyRequest, and may be null.
   CheckpointClient(peer::Links& links, TransferWindows& windows, const env::Clock& clock,
                    env::Random& random, NodeId from, std::function<bool()> cancelled,
                    std::function<Status(std::size_t)> on_piece)
@@ -41,24 +42,26 @@ class CheckpointClient final : public objects::ObjectSource {
         cancelled_(std::move(cancelled)),
         on_piece_(std::move(on_piece)) {}
 
-  // The source keeps a checkpoint longer than this without being asked, unless other nodes wait.
+  // The source keeps an unused checkpoint for longer than this, unless other nodes are waiting.
   static constexpr std::chrono::seconds kLostMax{60};
 
-  // Waits until the other node has time for it. `complete` is that of internal::OpenCheckpointRequest.
-  // kUnavailable: the partition was not open there for `lost_max`.
+  // Opens the checkpoint, and waits until the other node has time for it.
+  // internal::OpenCheckpointRequest explains `complete`. Returns kUnavailable if the partition was
+  // not open on that node for `lost_max`.
   Status Open(PartitionId partition, bool complete, std::chrono::milliseconds lost_max);
-  // The source releases it later, too.
+  // Releases the checkpoint. Without this call, the source releases it later.
   void Close();
 
   const internal::OpenCheckpointResponse& opened() const { return opened_; }
   struct RecordPage {
-    std::vector<std::pair<std::string, std::string>> records;  // Keys without the partition.
+    // The keys lack the partition's prefix.
+    std::vector<std::pair<std::string, std::string>> records;
     bool last = false;
   };
   // Returns the next records of the state, which may be none. This and the functions below REQUIRE an open checkpoint.
   Result<RecordPage> ReadRecords();
 
-  // objects::ObjectSource
+  // The functions below implement objects::ObjectSource.
   const std::vector<objects::StoredFile>& files() const override { return files_; }
   Result<std::vector<Comparison>> Compare(std::uint8_t first,
                                           std::span<const objects::GroupedNames> others) override;
@@ -87,8 +90,9 @@ class CheckpointClient final : public objects::ObjectSource {
   const std::function<Status(std::size_t)> on_piece_;
   internal::OpenCheckpointResponse opened_;
   std::vector<objects::StoredFile> files_;
-  std::unique_ptr<Transfer> transfer_;  // Null until it is open.
-  // Counts across calls, because a copy goes on after the failure of a file that it can do without.
+  std::unique_ptr<Transfer> transfer_;  // The transfer is null until the checkpoint is open.
+  // The time since which the source has been lost. It persists across calls, because a copy
+  // continues after the failure of a file that it can do without.
   std::optional<std::chrono::nanoseconds> lost_since_;
   std::uint64_t state_offset_ = 0;
   std::string partial_record_;

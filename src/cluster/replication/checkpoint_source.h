@@ -1,10 +1,11 @@
 // CheckpointSource serves the state of partitions to other nodes whose replicas lack entries of the
 // log.
 //
-// The other node asks for each piece (transfer/transfer.h), so a slow link holds up nothing here, and a
-// transfer continues after a lost connection. A checkpoint is a snapshot of the records and the objects of
-// the store (objects/store_source.h); it is released when the other node closes it, or has not asked for
-// a while. Two at most have objects to send. Other callers wait in line, but not for one that is lost or idle.
+// The other node asks for each piece (transfer/transfer.h), so a slow link holds up nothing here,
+// and a transfer continues after a lost connection. A checkpoint is a snapshot of the records and
+// the objects of the store (objects/store_source.h); it is released when the other node closes it,
+// or has not asked for a while. At most two checkpoints have objects to send. Other callers wait in
+// line, but not for a node that is lost or idle.
 //
 // Safe from any thread; calls block.
 #pragma once
@@ -33,7 +34,7 @@ namespace quorate::cluster {
 
 class CheckpointSource {
  public:
-  // Finds an open partition; null if it is not open.
+  // Returns the open partition, or null if it is not open.
   using Find = std::function<std::shared_ptr<Partition>(PartitionId)>;
 
   using IsAlive = std::function<bool(NodeId)>;
@@ -51,14 +52,15 @@ class CheckpointSource {
   CheckpointSource(const CheckpointSource&) = delete;
   CheckpointSource& operator=(const CheckpointSource&) = delete;
 
-  // Answers the calls of internal/calls.h about checkpoints. kInvalidArgument: it is none of them.
+  // Answers the calls of other nodes about checkpoints. Returns kInvalidArgument for any other
+  // method.
   Result<std::string> Answer(NodeId from, std::string_view method, std::string_view request);
 
-  // Releases checkpoints that nobody reads any more. To be called now and then, and with `all` before
-  // the partitions stop.
+  // Releases the checkpoints that no node reads any more. Must be called periodically, and with
+  // `all` before the partitions stop.
   void Expire(bool all = false);
 
-  // Checkpoints that other nodes are copying.
+  // Returns the number of checkpoints that other nodes are copying.
   std::size_t open() const;
 
   // Answers the calls of other nodes from now on.
@@ -67,13 +69,13 @@ class CheckpointSource {
  private:
   using Turn = std::shared_ptr<const void>;
   struct Checkpoint {
-    NodeId from;  // Who copies it.
-    Turn turn;    // Null without objects, or after a long pause.
+    NodeId from;  // The node that copies the checkpoint.
+    Turn turn;    // The turn is null for a checkpoint without objects, and after a long pause.
     std::shared_ptr<Partition> partition;
     txn::Snapshot snapshot;
-    std::unique_ptr<StateFile> state;               // Of the snapshot.
-    std::unique_ptr<objects::StoreSource> objects;  // May be null.
-    objects::LfsStore::Hold lfs_files;              // Null without objects.
+    std::unique_ptr<StateFile> state;               // The records of `snapshot`.
+    std::unique_ptr<objects::StoreSource> objects;  // The source of objects may be null.
+    objects::LfsStore::Hold lfs_files;  // The hold is null for a checkpoint without objects.
     std::chrono::nanoseconds last_used{0};
   };
   struct Waiting {
@@ -81,8 +83,8 @@ class CheckpointSource {
     std::chrono::nanoseconds last_asked;
   };
   struct Line {
-    std::vector<Waiting> waiting;           // In the order in which they came.
-    Turn turns = std::make_shared<int>(0);  // Each turn shares it.
+    std::vector<Waiting> waiting;           // The callers, in the order in which they came.
+    Turn turns = std::make_shared<int>(0);  // Each turn shares ownership of this pointer.
   };
 
   Result<std::string> Open(NodeId from, std::string_view request);
@@ -103,10 +105,11 @@ class CheckpointSource {
   const IsReadReplica is_read_replica_;
   const std::chrono::seconds lost_after_;
 
-  mutable Mutex mutex_;  // Guards what follows.
+  mutable Mutex mutex_;  // Guards the members below.
   std::map<std::uint64_t, std::shared_ptr<Checkpoint>> checkpoints_ QUORATE_GUARDED_BY(mutex_);
   Line full_nodes_ QUORATE_GUARDED_BY(mutex_);
-  Line read_replicas_ QUORATE_GUARDED_BY(mutex_);  // Their slow links must delay no repair.
+  // Read replicas have a line of their own, so that their slow links delay no repair.
+  Line read_replicas_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

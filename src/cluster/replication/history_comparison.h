@@ -1,5 +1,6 @@
-// HistoryComparison fences replicas of this node whose history differs from that of their leader. That takes a node that
-// has forgotten what it promised, such as one with an old copy of its disk.
+// HistoryComparison fences replicas of this node whose history differs from that of their leader.
+// Such a difference requires a node that has forgotten what it promised, such as one with an old
+// copy of its disk.
 //
 // In a busy group the next entry shows a difference, because it names the hash of the history before it. So only an idle
 // replica asks its leader, and only once.
@@ -22,7 +23,7 @@ namespace quorate::cluster {
 
 class HistoryComparison {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the HistoryComparison.
   HistoryComparison(const log::LogStore& logs, const LocalRecords& records,
                     const PartitionRegistry& registry, peer::Links& links)
       : logs_(logs), records_(records), registry_(registry), links_(links) {}
@@ -31,7 +32,8 @@ class HistoryComparison {
 
   void Poll();
 
-  // Whether Poll() has fenced the present replica. For the thread that calls it.
+  // Returns whether Poll() has fenced the partition's present replica. Must be called on the thread
+  // of Poll().
   bool HasFenced(PartitionId partition) const {
     return fenced_.contains(records_.StoredAs(partition));
   }
@@ -50,7 +52,8 @@ class HistoryComparison {
   const PartitionRegistry& registry_;
   peer::Links& links_;
   std::map<PartitionId, Seen> seen_;  // The followers at the last Poll().
-  std::set<StorageId> fenced_;        // A copy of such a replica has another id.
+  // The fenced replicas. A copy that replaces one has another storage id.
+  std::set<StorageId> fenced_;
 };
 
 }  // namespace quorate::cluster

@@ -23,8 +23,9 @@ struct LfsCopyDeps {
 // durable afterwards. After an error, another call continues with the files that are missing. Returns
 // the bytes that were sent. Blocks.
 //
-// A file that is damaged there comes from a former replica on this node, or from another member. If none has it, it is
-// marked as lost, because the group may need this replica for a majority. LfsInventory then reports it.
+// A file that is damaged on the source comes from a former replica on this node, or from another
+// member. If none of them has the file, it is marked as lost, because the group may need this
+// replica for a majority. LfsInventory then reports it.
 Result<std::uint64_t> CopyLfsFiles(const CopyRequest& request, const txn::Snapshot& copied,
                                    CheckpointClient& source, const LfsCopyDeps& deps);
 

@@ -1,4 +1,5 @@
-// LfsHandover keeps the deletion of a former replica from taking the last intact copy of an LFS file.
+// LfsHandover prevents the deletion of a former replica from destroying the last intact copy of an
+// LFS file.
 //
 // A copy of a replica may lack files (lfs_copy.h), and others may have rotted unnoticed. So the node offers each file of the
 // former replica to a voter of the group. The voter hashes its own copy, and takes the offered one if it needs it.
@@ -23,7 +24,7 @@ namespace quorate::cluster {
 
 class LfsHandover {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the LfsHandover.
   struct Deps {
     const NodeEnv& env;
     const DataDirectory& data;
@@ -36,12 +37,12 @@ class LfsHandover {
 
   void Register(RpcServer& rpc);
 
-  // Ok: each file in the folder of `storage_id` is intact on one of `voters`, has no record any more, or is damaged here.
-  // The replicas of the voters must be open.
+  // Offers the files, and returns Ok if each file in the folder of `storage_id` is intact on one of
+  // `voters`, has no record any more, or is damaged here. The replicas of the voters must be open.
   Status HandOver(StorageId storage_id, const std::vector<NodeId>& voters);
 
  private:
-  using Ids = std::vector<std::string>;  // In hexadecimal.
+  using Ids = std::vector<std::string>;  // The ids of LFS files, in hexadecimal.
 
   Status OfferToAny(const std::vector<NodeId>& voters, StorageId storage_id, const Ids& ids);
   Result<std::string> Offer(NodeId voter, StorageId storage_id, const Ids& ids);

@@ -1,4 +1,5 @@
-// RateLimiter limits the bytes that several threads copy in a second together. Time without copies earns no credit.
+// RateLimiter limits the total bytes per second that several threads copy. Time without copies
+// earns no credit.
 //
 // Safe from any thread.
 #pragma once
@@ -13,11 +14,11 @@ namespace quorate::cluster {
 
 class RateLimiter {
  public:
-  // 0: no limit.
+  // A rate of 0 means that there is no limit.
   explicit RateLimiter(std::uint64_t bytes_per_second) : bytes_per_second_(bytes_per_second) {}
 
-  // A piece has arrived at `now`. Returns when the caller may ask for the next one: when the pieces before this one
-  // have had their time.
+  // Counts a piece that has arrived at `now`. Returns the time at which the caller may ask for the
+  // next piece, which is when the earlier pieces have used up their time.
   std::chrono::nanoseconds Add(std::uint64_t bytes, std::chrono::nanoseconds now) {
     if (bytes_per_second_ == 0) {
       return now;

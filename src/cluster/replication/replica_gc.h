@@ -23,7 +23,7 @@ namespace quorate::cluster {
 
 class ReplicaGc {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ReplicaGc.
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
@@ -43,13 +43,16 @@ class ReplicaGc {
 
   void Register(RpcServer& rpc);
 
-  // A replica on another node may be no member any more.
+  // Records the question whether `replica`, which is on another node, is still a member.
   void NoteQuestion(PartitionId partition, ReplicaId replica);
-  // Often. Answers those questions for the groups that this node leads. Does not block.
+  // Answers the recorded questions for the groups that this node leads. Must be called often. Does
+  // not block.
   void AnswerQuestions();
-  // Now and then. Asks about the replicas of this node that may be removed. Does not block.
+  // Asks other members about the replicas of this node that may have been removed. Must be called
+  // periodically. Does not block.
   void AskAboutRemoved();
-  // Now and then. Drops the replicas that a newer descriptor does not list. Blocks on the store.
+  // Drops the replicas that a newer descriptor does not list. Must be called periodically. Blocks
+  // on the store.
   void FollowDescriptors();
 
  private:
@@ -61,8 +64,8 @@ class ReplicaGc {
 
   const Deps deps_;
   Mutex mutex_;
-  std::map<PartitionId, ReplicaId> questions_
-      QUORATE_GUARDED_BY(mutex_);  // The newest of each group.
+  // The newest question for each group.
+  std::map<PartitionId, ReplicaId> questions_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -9,7 +9,7 @@
 //   that is not    copy, install, open        otherwise
 //   open
 //
-// A replica with data is never removed on the word of a message.
+// A replica with data is never removed merely because of a message.
 //
 // Safe from any thread. Two copies run at once, on the pool for work that waits for other nodes. The
 // others wait in order. Meanwhile replicas open on the storage pool.
@@ -44,7 +44,7 @@ namespace quorate::cluster {
 
 class ReplicaProvisioner {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ReplicaProvisioner.
   struct Deps {
     const NodeEnv& env;
     std::shared_ptr<const NodeStores> stores;
@@ -57,7 +57,7 @@ class ReplicaProvisioner {
     const DiskGuard& guard;
     LaggingReplicas& lagging;
     NodeEvents& events;
-    std::uint64_t copy_bytes_per_second;  // NodeOptions
+    std::uint64_t copy_bytes_per_second;  // See NodeOptions.
   };
 
   explicit ReplicaProvisioner(Deps deps);
@@ -65,33 +65,36 @@ class ReplicaProvisioner {
   ReplicaProvisioner(const ReplicaProvisioner&) = delete;
   ReplicaProvisioner& operator=(const ReplicaProvisioner&) = delete;
 
-  // A message for a replica that is not open here. It gets the message when it is, unless it has to be
-  // copied first.
+  // Handles a message for a replica that is not open on this node. The replica gets the message
+  // once it is open, unless it has to be copied first.
   void Wanted(raft::Message message);
-  // The open replica lacks entries that `leader` has dropped.
+  // Replaces an open replica that lacks entries which `leader` has dropped.
   void Behind(PartitionId partition, ReplicaId leader);
-  // The replica is damaged: copies the state of `source`. If its log is damaged, too, that must be the leader.
+  // Replaces a damaged replica with a copy of the state of `source`. If the replica's log is
+  // damaged too, `source` must be the leader.
   void Damaged(PartitionId partition, ReplicaId source, OldReplica if_log_is_intact);
-  // Whether a replica is being opened or copied, or waits for another attempt.
+  // Returns whether the replica is being opened or copied, or waits for another attempt.
   bool IsBusy(PartitionId partition) const;
-  // Whether Damaged() would do nothing now, because the replica of a relative is being replaced.
+  // Returns whether Damaged() would do nothing now, because the replica of a relative is being
+  // replaced.
   bool AwaitsTurn(PartitionId partition) const;
-  // Whether it has just been copied, so that the copies of its relatives may still come and link its packs.
+  // Returns whether the replica has just been copied, so that copies of its relatives may still
+  // come and link its packs.
   bool ExpectsRelativesOf(PartitionId partition) const;
-  // This node is one of the first members of a new group, which its directory has.
-  // Blocks for a synced write; `done` runs when the replica is open.
+  // Creates this node's replica of a new group whose catalog record names it among the first
+  // members. Blocks for a synced write. `done` runs when the replica is open.
   void Bootstrap(const CatalogRecord& record, Callback<Status> done);
 
   std::vector<TransferDescription> Transfers() const;
 
-  // Ends copies under way. Blocks.
+  // Ends the running copies. Blocks.
   void Stop();
 
  private:
   using Old = OldReplica;
   struct Request {
     NodeId by;
-    bool urgent = false;  // The replica exists, so its group may count on it.
+    bool urgent = false;  // True if the replica exists, so that its group may count on it.
   };
 
   // Runs on the storage pool. Returns the copy that has to be made next, if any.
@@ -105,7 +108,7 @@ class ReplicaProvisioner {
   void Reopen(PartitionId partition);
   Result<CopiedState> CopyIntact(PartitionId partition, StorageId storage_id, ReplicaId replica,
                                  NodeId from, Old old);
-  // For a copy that would fail again in the same way.
+  // Delays the next attempt of a copy that would fail again in the same way.
   void Pause(PartitionId partition);
   bool IsPaused(PartitionId partition);
   Result<CopiedState> Copy(PartitionId partition, StorageId storage_id, NodeId from, Old old);
@@ -129,11 +132,12 @@ class ReplicaProvisioner {
   RateLimiter pace_{deps_.copy_bytes_per_second};
   std::atomic<bool> stopping_{false};
 
-  mutable Mutex mutex_;  // Guards what follows.
+  mutable Mutex mutex_;  // Guards the members below.
   quorate::Condition ended_;
-  // Requests for votes that have arrived before their replica was created. The oldest give way.
+  // The requests for votes that have arrived before their replica was created. When the queue is
+  // full, the oldest are dropped.
   std::deque<raft::Message> held_ QUORATE_GUARDED_BY(mutex_);
-  // `by` is the node that has asked last.
+  // The replicas that are being opened or copied. `by` is the node that has asked last.
   std::map<PartitionId, Request> busy_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, TransferDescription> transfers_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::chrono::nanoseconds> paused_until_ QUORATE_GUARDED_BY(mutex_);

@@ -1,7 +1,8 @@
 // ReplicaRepair replaces damaged replicas of this node by copies from other nodes.
 //
-// A replica is damaged when it stopped serving because its data cannot be read or does not fit together.
-// The others of its group continue without it, and this node asks them how they are:
+// A replica is damaged when it stopped serving because its data cannot be read or does not fit
+// together. The other members of its group continue without it, and this node asks them for their
+// state:
 //
 //   one of them serves, and none is damaged ──► copy its state, and set the damaged data aside
 //   another one is damaged at the same entry, and no check has stopped this one ──► replace nothing: the entry may be the cause
@@ -33,13 +34,14 @@
 
 namespace quorate::cluster {
 
-// How the replica on another node is. Nothing: it cannot be asked now. One that sleeps wakes, for the next time. Blocks.
+// Returns the state of the replica on another node, or `nullopt` if it cannot be asked now. The
+// question wakes a sleeping replica, so that it can answer the next time. Blocks.
 std::optional<internal::DescribeReplicaResponse> AskForState(peer::Links& links, NodeId node,
                                                              PartitionId partition);
 
 class ReplicaRepair {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ReplicaRepair.
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
@@ -48,7 +50,7 @@ class ReplicaRepair {
     Catalog& catalog;
     Repositories& repositories;
     ReplicaProvisioner& provisioner;
-    const HistoryComparison& comparison;  // Polled by the same thread.
+    const HistoryComparison& comparison;  // The same thread polls `comparison`.
     peer::Links& links;
   };
 
@@ -57,8 +59,8 @@ class ReplicaRepair {
   ReplicaRepair(const ReplicaRepair&) = delete;
   ReplicaRepair& operator=(const ReplicaRepair&) = delete;
 
-  // Looks for damaged replicas. To be called now and then, one call at
-  // a time. Blocks on other nodes.
+  // Looks for damaged replicas. Must be called periodically, by one thread at a time. Blocks on
+  // other nodes.
   Status Poll();
 
   // Answers the calls of other nodes from now on.
@@ -69,9 +71,9 @@ class ReplicaRepair {
   Status Repair(const std::string& name, PartitionId partition);
   Result<Lsn> AppliedAt(PartitionId partition) const;
   const Deps deps_;
-  // Used by Poll().
-  std::map<PartitionId, Lsn> leaders_applied_;  // At the last call.
-  std::set<PartitionId> reported_;              // Those that need a person.
+  // Only Poll() uses the members below.
+  std::map<PartitionId, Lsn> leaders_applied_;  // The leaders' positions at the last call.
+  std::set<PartitionId> reported_;              // The partitions that need an administrator.
 };
 
 }  // namespace quorate::cluster

@@ -1,9 +1,11 @@
 // ReplicaShrinker lets pruning free a full node whose groups continue without it.
 //
-// A resting replica (LaggingReplicas) takes no entries, so it misses deletions too. The log cannot bring it up to date,
-// because the pushes before the deletion do not fit. So the node asks the leaders for the sizes of their replicas. If one
-// is smaller than the replica here, ReplicaProvisioner copies it within half of the disk's reserve. The copy links the
-// files that stay, and is used only if it frees space. Nothing is stored, so a restart loses nothing.
+// A resting replica (LaggingReplicas) takes no entries, so it misses deletions too. The log cannot
+// bring it up to date, because the pushes before the deletion do not fit. So the node asks the
+// leaders for the sizes of their replicas. If one is smaller than the replica here,
+// ReplicaProvisioner copies it within half of the disk's reserve. The copy links the files that
+// stay, and is used only if it frees space. The class stores no state on disk, so a restart loses
+// nothing.
 //
 // Poll() is for one thread at a time, and waits for other nodes.
 #pragma once
@@ -28,7 +30,7 @@ namespace quorate::cluster {
 
 class ReplicaShrinker {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ReplicaShrinker.
   struct Deps {
     const env::Clock& clock;
     const PartitionRegistry& registry;
@@ -41,28 +43,29 @@ class ReplicaShrinker {
   explicit ReplicaShrinker(const Deps& deps) : deps_(deps) {}
 
   void Register(RpcServer& rpc);
-  // Every few seconds. Looks at some resting replicas, and starts at most one copy.
+  // Examines some resting replicas, and starts at most one copy. Must be called every few seconds.
   void Poll();
 
  private:
   struct Resting {
     std::chrono::nanoseconds asked_at{0};
-    std::uint64_t seen_bytes = 0;   // Of the leader, at that time.
-    std::uint64_t tried_bytes = 0;  // The same at the last copy.
+    std::uint64_t seen_bytes = 0;   // The size of the leader's replica at `asked_at`.
+    std::uint64_t tried_bytes = 0;  // The size of the leader's replica at the last copy.
     std::chrono::nanoseconds tried_at{0};
-    std::chrono::nanoseconds pause{0};  // Until the next copy, unless the leader shrinks further.
+    // The pause before the next copy, unless the leader's replica shrinks further.
+    std::chrono::nanoseconds pause{0};
   };
 
   void Consider(Partition& partition, Resting& resting);
 
   const Deps deps_;
-  std::map<PartitionId, Resting> resting_;  // Only open replicas.
+  std::map<PartitionId, Resting> resting_;  // The map holds only open replicas.
   PartitionId copying_;
-  ReserveTurn::Hold turn_;  // Of that copy. Null: none runs.
+  ReserveTurn::Hold turn_;  // The turn of the copy of copying_, or null if no copy is running.
 };
 
-// Takes the folders of a replica and of its finished copy. kResourceExhausted: the copy has taken at least as many bytes
-// as the deletion of the replica would free. Blocks.
+// Compares the folders of a replica and of its finished copy. Returns kResourceExhausted if the
+// copy has taken at least as many bytes as the deletion of the replica would free. Blocks.
 Status CheckCopyFreesSpace(env::FileSystem& files, const std::string& replica,
                            const std::string& copy);
 

@@ -15,32 +15,38 @@
 
 namespace quorate::cluster {
 
-// What is wrong with the replica that a copy replaces. Unless it is sound, its data is set aside.
+// Describes the condition of the replica that a copy replaces. Unless the replica is sound, its
+// data is set aside.
 enum class OldReplica : std::uint8_t {
-  kSound,    // It only lacks something, or does not exist.
-  kDamaged,  // Its state or its objects. Its log is intact, so it continues voting during the copy.
-  // It has applied another history than its leader, and further. Its entries would bring that back. It is closed before
-  // the copy begins, because the leader believes its answers again once it has committed as much.
+  kSound,  // The replica is only incomplete, or does not exist.
+  // The replica's state or objects are damaged. Its log is intact, so it continues voting during
+  // the copy.
+  kDamaged,
+  // The replica has applied another history than its leader, and has applied further than the
+  // leader. Its entries would bring that history back. It is closed before the copy begins, because
+  // the leader believes its answers again once the leader has committed as many entries.
   kForeign,
-  // Its log is damaged. It is closed before the copy begins, and the copy has every entry that it can have acknowledged
-  // (OpenCheckpointRequest::complete).
+  // The replica's log is damaged. The replica is closed before the copy begins, and the copy has
+  // every entry that it can have acknowledged (OpenCheckpointRequest::complete).
   kLost,
 };
 
 struct ReplicaSwitch {
   PartitionId partition;
-  StorageId storage_id;  // Of the copy.
+  StorageId storage_id;  // The storage id of the copy.
   ReplicaId replica;
   CopiedState state{};
   OldReplica old = OldReplica::kSound;
-  std::uint64_t history_hash = 0;  // Of the copy. Only needed with kDamaged and kForeign.
-  Lsn old_applied{};               // Only needed with kForeign.
+  // The hash of the copy's history. It is needed only with kDamaged and kForeign.
+  std::uint64_t history_hash = 0;
+  Lsn old_applied{};  // The old replica's applied position. It is needed only with kForeign.
   // Gives the copy the packs beside the log that its kept entries name.
   std::function<Status(const std::vector<objects::NamedPack>&)> carry_packs{};
 };
 
-// The replica keeps its vote, its term, and its entries that continue the copy. REQUIRES: it is closed.
-// Durable when it returns; after a crash before that, the old replica is in use. Blocks.
+// Switches to the copy. The replica keeps its vote, its term, and its entries that continue the
+// copy. REQUIRES: the replica is closed. The switch is durable when the call returns. After a crash
+// before that, the old replica is in use. Blocks.
 //   kConflict   the replica has entries that the group may count on, and the copy lacks them
 Status SwitchReplica(const ReplicaSwitch& change, log::LogStore& logs, LocalRecords& records,
                      env::Random& random);

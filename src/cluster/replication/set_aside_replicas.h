@@ -2,9 +2,10 @@
 // a replica that a recovery did not choose. It does so when all replicas of the group serve again.
 // A replica that has moved away is set aside only for its LFS files. In each case a voter is offered those first.
 //
-// Data with changes of references that the group lacks may be the only copy of acknowledged pushes. It is kept and
-// reported, until an administrator discards it. So is whatever a recovery has set aside as another history or repository,
-// without any comparison. Its folder becomes a bare repository.
+// Data with changes of references that the group lacks may be the only copy of acknowledged pushes.
+// It is kept and reported, until an administrator discards it. Data that a recovery has set aside
+// as another history or repository is kept in the same way, without any comparison. The folder of
+// kept data becomes a bare repository.
 //
 // Poll() is for one thread at a time, and blocks on other nodes. The rest is safe from any thread.
 #pragma once
@@ -30,7 +31,7 @@ namespace quorate::cluster {
 
 class SetAsideReplicas {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the SetAsideReplicas.
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
@@ -50,12 +51,14 @@ class SetAsideReplicas {
 
   void Poll();
 
-  // Those in which a comparison has found changes that the group lacks. RecoveryReport has what a recovery did not choose.
+  // Returns the partitions whose data is kept because a comparison has found changes that the group
+  // lacks. RecoveryReport lists the replicas that a recovery did not choose.
   std::vector<PartitionId> ListKept() const;
-  // Both kinds.
+  // Returns the number of kept replicas: those of ListKept(), and those that a recovery did not
+  // choose.
   std::size_t CountKept() const;
-  // Lets `node` delete what it keeps. Returns how many replicas these are. The node also forgets the differences
-  // between a recovery and its plan. Blocks.
+  // Lets `node` delete the replicas that it keeps, and returns their number. The node also forgets
+  // the differences between a recovery and its plan. Blocks.
   Result<std::size_t> Discard(NodeId node);
 
  private:
@@ -77,10 +80,10 @@ class SetAsideReplicas {
                          .records = deps_.records,
                          .registry = deps_.registry,
                          .links = deps_.links}};
-  std::optional<Groups> groups_;  // Asked for once in each Poll(), if at all.
-  std::set<StorageId> reported_;  // By ReportUnchosen().
+  std::optional<Groups> groups_;  // The survey of the groups. Each Poll() makes it at most once.
+  std::set<StorageId> reported_;  // The replicas that ReportUnchosen() has reported.
 
-  mutable Mutex mutex_;  // Guards what follows.
+  mutable Mutex mutex_;  // Guards the members below.
   std::set<StorageId> kept_ QUORATE_GUARDED_BY(mutex_);
   std::set<StorageId> discarded_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -5,13 +5,14 @@
 // leader zone, then a lower Imbalance(). So the steps end, whatever the cluster looks like. A replica moves only if that gains
 // more than copying its data is worth.
 //
-// Relief comes before all that: a replica on a full node moves to any node on which it fits. That never fills its target,
-// so these steps end too. They spread a group less evenly only if it cannot take pushes otherwise. All other moves leave a
-// tenth of their target's room free.
+// Relief of full nodes comes before all these goals: a replica on a full node moves to any node on
+// which it fits. That never fills its target, so these steps end too. They spread a group less
+// evenly only if it cannot take pushes otherwise. All other moves leave a tenth of their target's
+// room free.
 //
 // A single fork frees little, so the replicas of a family that have the same voters may also move together.
 //
-// Pure. The node that leads the meta partition asks.
+// The functions are pure. The node that leads the meta partition calls them.
 #pragma once
 
 #include <cstddef>
@@ -32,11 +33,13 @@ struct BalancedNode {
   NodeId node;
   std::string zone{};
   bool may_lead = true;
-  // Bytes that fit on its disks; nothing if unknown. Without them all nodes count as equally large.
+  // The bytes that still fit on the node's disks, or `nullopt` if unknown. Without these values,
+  // all nodes count as equally large.
   std::optional<std::uint64_t> spare{};
   bool in_leader_zone = false;
-  bool is_full = false;     // It refuses pushes, and takes no replica.
-  bool takes_over = false;  // Its former id is not removed yet, so no replica moves to it.
+  bool is_full = false;  // True if the node refuses pushes and takes no replica.
+  // True if the node's former id is not removed yet, so that no replica moves to the node.
+  bool takes_over = false;
 
   friend bool operator==(const BalancedNode&, const BalancedNode&) = default;
 };
@@ -46,31 +49,34 @@ struct ReplicaMove {
   MemberMove move;
 };
 
-// How unevenly replicas and their data are spread. Each replica that goes from a node with much to one with
-// little lowers it. Without the catalog.
+// Returns how unevenly the replicas and their data are spread. Each move of a replica from a node
+// with much load to a node with little lowers the result. The catalog's replicas do not count.
 double Imbalance(const Groups& groups, const std::vector<BalancedNode>& nodes);
 
 struct BalanceRound {
-  // Those that run and should have replicas. Only groups with `replicas` voters, all among these nodes, are touched.
+  // The nodes that run and should have replicas. The plan touches only groups that have `replicas`
+  // voters, all on these nodes.
   std::vector<BalancedNode> nodes{};
   std::size_t replicas = kDefaultReplicas;
   // The plan looks only at these groups and their families.
   std::set<PartitionId> candidates{};
   std::set<PartitionId> staying{};
-  // They count as if they had ended.
+  // The moves that are under way. The plan counts them as finished.
   std::vector<ReplicaMove> moving{};
-  // A node that gives and takes so many replicas gets no further move.
+  // A node that gives and takes this many replicas gets no further move.
   std::size_t moves_max = 1;
-  // False: the free space of the nodes may be out of date, so only small replicas move, and none for relief.
+  // If this is false, the free space of the nodes may be out of date. Only small replicas move
+  // then, and none moves for relief.
   bool knows_space = true;
 };
 
 struct BalancePlan {
   std::vector<ReplicaMove> moves{};
-  bool has_more = false;  // Some had to wait.
+  bool has_more = false;  // True if some moves had to wait.
 };
 
-// A group that has a learner comes first: its move has begun. `table` is unchanged afterwards.
+// Plans the next moves. A group that has a learner comes first, because its move has begun. `table`
+// is unchanged afterwards.
 BalancePlan PlanReplicaMoves(GroupTable& table, const BalanceRound& round);
 
 struct LeaderMove {

@@ -12,7 +12,7 @@
 //
 // It keeps no state that matters: another node that takes over finds a move that has begun, and continues.
 //
-// One thread at a time. Everything blocks.
+// One thread at a time may call it. All calls block.
 #pragma once
 
 #include <chrono>
@@ -33,7 +33,7 @@ namespace quorate::cluster {
 
 class Balancer {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the Balancer.
   struct Deps {
     const NodeEnv& env;
     const LocalRecords& records;
@@ -46,8 +46,8 @@ class Balancer {
     const NodeRoles& roles;
     Placement& placement;
     peer::Links& links;
-    std::chrono::nanoseconds round;  // NodeOptions::sync_interval
-    std::size_t moves_max;           // As in BalanceRound.
+    std::chrono::nanoseconds round;  // See NodeOptions::sync_interval.
+    std::size_t moves_max;           // See BalanceRound::moves_max.
   };
 
   explicit Balancer(const Deps& deps) : deps_(deps) {}
@@ -55,20 +55,21 @@ class Balancer {
   Balancer(const Balancer&) = delete;
   Balancer& operator=(const Balancer&) = delete;
 
-  // Every second. Takes the next steps, if there are any.
+  // Takes the next steps, if there are any. Must be called every second.
   void Continue();
 
  private:
-  // What it has learned since this node leads.
+  // Holds what the balancer has learned since this node became the leader.
   struct State {
     MovePlanner planner;
     GroupSurvey::Cursors cursors;
     PartitionId verified{};           // See AddNextToVerify().
-    std::vector<BalancedNode> nodes;  // As they were in the last step,
-    ManualMoves::Moves orders;        // and these, too.
+    std::vector<BalancedNode> nodes;  // The nodes as of the last step.
+    ManualMoves::Moves orders;        // The orders as of the last step.
     std::size_t replicas = 0;
     std::chrono::nanoseconds next_round{0};
-    std::chrono::nanoseconds rests_until{0};  // Unless there is work.
+    // The balancer rests until this time, unless the planner has work.
+    std::chrono::nanoseconds rests_until{0};
   };
 
   bool NoteChanges();

@@ -3,7 +3,7 @@
 //   chosen   by an administrator, for a day. Every node that runs keeps the choice in memory, so it needs no majority
 //   held     by a command of this node that only a leader can carry out, while it runs
 //
-// Safe from any thread. Nothing blocks.
+// Safe from any thread. No call blocks.
 #pragma once
 
 #include <chrono>
@@ -21,7 +21,7 @@ namespace quorate::cluster {
 
 class ChosenLeaders {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the ChosenLeaders.
   struct Deps {
     NodeId self;
     const env::Clock& clock;
@@ -29,7 +29,7 @@ class ChosenLeaders {
     peer::Links& links;
   };
 
-  // Holds the leadership as long as it lives.
+  // A Hold keeps the leadership on this node as long as the Hold exists.
   class Hold {
    public:
     Hold(ChosenLeaders& leaders, PartitionId partition);
@@ -44,11 +44,12 @@ class ChosenLeaders {
 
   explicit ChosenLeaders(const Deps& deps) : deps_(deps) {}
 
-  // Replaces an earlier choice, here and on the nodes that can be reached.
+  // Records that `node` should lead. This replaces an earlier choice, on this node and on the nodes
+  // that can be reached.
   void Choose(PartitionId partition, NodeId node);
   bool IsChosen(PartitionId partition, NodeId node) const;
-  // Whether this node keeps the leadership although it has a handicap. A choice outweighs only a handicap that the node
-  // had at that time.
+  // Returns whether this node keeps the leadership although it has a handicap. A choice outweighs
+  // only a handicap that the node had when it was chosen.
   bool StaysHere(PartitionId partition, Fitness fitness) const;
 
   // Answers the calls of other nodes from now on.
@@ -57,7 +58,8 @@ class ChosenLeaders {
  private:
   struct Choice {
     NodeId node;
-    Fitness accepted = Fitness::kFit;  // Only if it is this node.
+    // The node's fitness when it was chosen. It is used only if `node` is this node.
+    Fitness accepted = Fitness::kFit;
     std::chrono::nanoseconds until{0};
   };
 
@@ -65,7 +67,7 @@ class ChosenLeaders {
   const Choice* Find(PartitionId partition, NodeId node) const QUORATE_REQUIRES(mutex_);
 
   const Deps deps_;
-  mutable Mutex mutex_;  // Guards what follows.
+  mutable Mutex mutex_;  // Guards the members below.
   std::map<PartitionId, Choice> choices_ QUORATE_GUARDED_BY(mutex_);
   std::multiset<PartitionId> held_ QUORATE_GUARDED_BY(mutex_);
 };

@@ -1,7 +1,7 @@
 // Creators decides which node creates a new repository. That node always gets one of its replicas, so a node that has more
 // than its share passes the request on.
 //
-// Safe from any thread. Nothing blocks.
+// Safe from any thread. No call blocks.
 #pragma once
 
 #include <cstddef>
@@ -23,26 +23,29 @@ class Creators {
 
   explicit Creators(NodeId self) : self_(self) {}
 
-  // The replicas of each node, every second. In between, this node counts the groups that it creates.
+  // Sets the number of replicas on each node. It is called every second. Between the calls, this
+  // node counts the groups that it creates.
   void SetCounts(Counts counts);
   void NoteCreated(const std::vector<NodeId>& members);
 
-  // Nothing: this node. The others are those of `nodes.usable` that are not `unfit`. Requests with one salt get the same answer.
+  // Returns the node that should create the repository, or `nullopt` for this node. The candidates
+  // are the nodes of `nodes.usable` that are not `unfit`. Requests with the same salt get the same
+  // answer.
   std::optional<NodeId> ChooseOther(const NodesForReplicas& nodes, const Weights& weights,
                                     std::uint64_t salt,
                                     const std::vector<NodeId>& unfit = {}) const;
 
  private:
   bool IsAboveShare(const std::vector<NodeId>& others, const Weights& weights) const;
-  // How many replicas this node has beyond its share.
+  // Returns how many replicas this node has beyond its share.
   double CountExcess(const Counts& counts, const std::vector<NodeId>& others,
                      const Weights& weights) const;
 
   const NodeId self_;
   mutable Mutex mutex_;
   Counts counts_ QUORATE_GUARDED_BY(mutex_);
-  Counts created_
-      QUORATE_GUARDED_BY(mutex_);  // By this node since its start, wherever they are now.
+  // The replicas that this node has created since its start, wherever they are now.
+  Counts created_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

@@ -1,5 +1,6 @@
-// Departures ends the removal of nodes, on the node that leads the catalog. A node that leaves loses its replicas of
-// repositories first, then that of the catalog, and then it is removed. Safe from any thread.
+// Departures completes the removal of nodes. It runs on the node that leads the catalog. A node
+// that leaves loses its replicas of repositories first, then its replica of the catalog, and then
+// it is removed. Safe from any thread.
 #pragma once
 
 #include <chrono>
@@ -20,7 +21,7 @@ namespace quorate::cluster {
 
 class Departures {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the Departures.
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
@@ -37,19 +38,21 @@ class Departures {
   };
   explicit Departures(const Deps& deps) : deps_(deps) {}
 
-  // Now and then, on one thread. Blocks.
+  // Must be called periodically, on one thread. Blocks.
   void Poll();
-  // The node leaves, and has only the catalog.
+  // Returns whether the node is leaving, and has no replica left but that of the catalog.
   bool IsEmptied(NodeId node) const;
 
-  // What keeps this node from leaving the catalog.
+  // Lists the data that keeps this node from leaving the catalog.
   struct Remains {
-    // Members of their groups, closed replicas, and former members that may have LFS files.
+    // The replicas that are members of their groups, the closed replicas, and the former members
+    // that may have LFS files.
     std::vector<PartitionId> replicas;
     std::vector<StorageId> lfs_folders;  // The folders of replicas that have moved.
   };
   Remains ListRemains() const;  // Blocks on the store.
-  // This node has yet to be unready for long enough.
+  // Returns whether this node must still report itself as not ready for a while before it leaves
+  // the catalog.
   bool OwesNotice();
 
   // Answers the calls of other nodes from now on.
@@ -65,7 +68,8 @@ class Departures {
   const Deps deps_;
 
   mutable Mutex mutex_;
-  std::optional<std::chrono::nanoseconds> leaves_since_ QUORATE_GUARDED_BY(mutex_);  // This node.
+  // The time since which this node has been leaving.
+  std::optional<std::chrono::nanoseconds> leaves_since_ QUORATE_GUARDED_BY(mutex_);
   std::set<NodeId> emptied_ QUORATE_GUARDED_BY(mutex_);
 };
 

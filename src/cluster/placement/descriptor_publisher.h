@@ -17,7 +17,7 @@ namespace quorate::cluster {
 
 class DescriptorPublisher {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the DescriptorPublisher.
   struct Deps {
     const PartitionRegistry& registry;
     const Catalog& catalog;
@@ -27,9 +27,10 @@ class DescriptorPublisher {
 
   explicit DescriptorPublisher(const Deps& deps) : deps_(deps) {}
 
-  // Returns the failure of the last commit. The next one repeats it.
+  // Publishes the changed members. Returns the failure of the last commit, whose changes the next
+  // commit repeats.
   Status Poll();
-  // Whether the meta partition has the group's members, or cannot have any yet.
+  // Returns whether the meta partition has the group's members, or cannot store any yet.
   bool IsPublished(const Partition& partition) const;
 
  private:
@@ -37,7 +38,7 @@ class DescriptorPublisher {
 
   const Deps deps_;
   SweepPace removals_;
-  bool has_backlog_ = false;  // The last sweep did not fit into its transaction.
+  bool has_backlog_ = false;  // True if the last sweep did not fit into its transaction.
   const std::shared_ptr<std::atomic<Commit>> commit_ =
       std::make_shared<std::atomic<Commit>>(Commit::kDone);
 };

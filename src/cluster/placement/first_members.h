@@ -24,9 +24,11 @@ struct ClusterView {
   peer::Links& links;
 };
 
-// A group begins with as many voters as the catalog has, up to the number of replicas, even if some of them are away.
-// If the catalog has one voter, that node is among them. None: the group is that of a node without a cluster.
-// Nodes with a problem or a handicap are the last choice, and one in an unfinished takeover comes after them.
+// Returns the first members of a new group. A group begins with as many voters as the catalog has,
+// up to the number of replicas, even if some of them are away. If the catalog has one voter, that
+// node is among the members. An empty result stands for the group of a node without a cluster.
+// Nodes with a problem or a handicap are chosen last, except that a node in an unfinished takeover
+// comes after them.
 std::vector<ReplicaId> PlaceNewGroup(const ClusterView& view, env::Random& random);
 
 }  // namespace quorate::cluster

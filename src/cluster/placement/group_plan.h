@@ -1,10 +1,10 @@
 // Decides how a group should change its members in a cluster that may have read replicas
 // (docs/decisions/0052-read-replicas-are-learners-beside-the-plan.md).
 //
-// PlanMembers() sees neither these nodes nor their learners, so it never counts or promotes one. Their learners
-// change when it has nothing to do.
+// PlanMembers() sees neither these nodes nor their learners, so it never counts or promotes one.
+// Their learners change when PlanMembers() has nothing to do.
 //
-// Pure. The leader of each group asks.
+// The function is pure. The leader of each group calls it.
 #pragma once
 
 #include <cstdint>
@@ -15,21 +15,23 @@
 
 namespace quorate::cluster {
 
-// What a group owes to read replicas that can take it.
+// Describes what a group still has to do for the read replicas that can take it.
 enum class Feed : std::uint8_t {
   kNothing,
-  kLearner,  // One of them is no member yet.
-  kCopy,     // One is a member, and has not acknowledged anything.
+  kLearner,  // One of the read replicas is not a member yet.
+  kCopy,     // A read replica is a member, and has not acknowledged any entry.
 };
 
 struct GroupPlan {
-  MemberPlan members;  // It may be complete whatever `feed` is.
+  MemberPlan members;  // This plan may be complete regardless of `feed`.
   Feed feed = Feed::kNothing;
-  // Adds a learner on a read replica. The caller decides when, because each begins a copy.
+  // A change that adds a learner on a read replica. The caller decides when to make it, because
+  // each such change begins a copy.
   std::optional<consensus::ConfChange> addition{};
 };
 
-// `name` is that of the group's repository. Without it, read replicas stay as they are, except in the catalog's group.
+// `name` is the name of the group's repository. Without a name, read replicas stay as they are,
+// except in the catalog's group.
 GroupPlan PlanGroup(const GroupState& group, const std::optional<std::string>& name,
                     const NodesForReplicas& nodes, const Weights& weights = {});
 

@@ -1,7 +1,7 @@
-// GroupTable has the groups of all repositories as they were surveyed last, with the sums and indexes that the plans need.
-// A change costs the same however many groups there are.
+// GroupTable holds the groups of all repositories as they were surveyed last, with the sums and
+// indexes that the plans need. A change costs the same however many groups there are.
 //
-// Pure.
+// The class does no I/O.
 #pragma once
 
 #include <map>
@@ -18,14 +18,15 @@ class GroupTable {
   void Put(SurveyedGroup group);
   void Erase(PartitionId partition);
 
-  // Null if it is unknown.
+  // Returns null if the group is unknown.
   const SurveyedGroup* Find(PartitionId partition) const;
   const Groups& groups() const { return groups_; }
-  // Those that have a size.
+  // Returns the groups that have a recorded size.
   const std::set<PartitionId>& large() const { return large_; }
-  // REQUIRES: it is SurveyedGroup::family of a group that shares something.
+  // Returns the groups of a family.
+  // REQUIRES: `family` is the SurveyedGroup::family of a group that shares bytes.
   const std::set<PartitionId>& family(PartitionId family) const { return families_.at(family); }
-  // A plan may try changes on them, and takes these back.
+  // A plan may try changes on the loads, and must undo them afterwards.
   NodeLoads& loads() { return loads_; }
 
  private:

@@ -5,7 +5,7 @@
 // progress is judged in rounds: a round ends when the learner has what the
 // leader had at its beginning. A learner that is stuck ends no round, and one that is too slow needs longer for each.
 //
-// Pure.
+// The class does no I/O.
 #pragma once
 
 #include <chrono>
@@ -18,12 +18,13 @@
 
 namespace quorate::cluster {
 
-// A member that lacks no more gets them with the next message or two.
+// A member that lacks at most this many entries gets them with the next message or two.
 inline constexpr std::uint64_t kEntriesBehindMax = 100;
 
 class LearnerRounds {
  public:
-  // A learner keeps up for so long after a round that took no longer, or that left it few entries behind.
+  // A learner counts as keeping up for this long after a round that took no longer than this, or
+  // that left it only a few entries behind.
   static constexpr std::chrono::seconds kShortRound{5};
 
   // Takes the leader's state at the monotonic time `now`, and returns the learners that keep up.

@@ -1,8 +1,8 @@
-// ManualMoves lists the replicas that a person has moved to other nodes, or wants to be moved. Balancer carries
-// that out, and leaves these repositories where they are for a day.
+// ManualMoves lists the replicas that an administrator has moved to other nodes, or wants to be
+// moved. Balancer carries out these orders, and leaves these repositories where they are for a day.
 //
-// The keys `move/PARTITION` of the meta partition have them (docs/formats/catalog.md), so an order survives the
-// loss of any node.
+// The keys `move/PARTITION` of the meta partition store the orders (docs/formats/catalog.md), so an
+// order survives the loss of any node.
 //
 // Safe from any thread.
 #pragma once
@@ -29,23 +29,25 @@ class ManualMoves {
  public:
   using Moves = std::map<PartitionId, MemberMove>;
 
-  // Both outlive it.
+  // `meta` and `clock` must outlive this object.
   ManualMoves(txn::TransactionManager& meta, const env::WallClock& clock)
       : meta_(meta), clock_(clock) {}
 
   ManualMoves(const ManualMoves&) = delete;
   ManualMoves& operator=(const ManualMoves&) = delete;
 
-  // Replaces an earlier order for the partition. Blocks on the group of the meta partition.
+  // Stores an order, which replaces an earlier order for the partition. Blocks on the group of the
+  // meta partition.
   Status Order(PartitionId partition, const MemberMove& move);
 
-  // Those of the last day, as this node's replica has them. Reads the store.
+  // Returns the orders of the last day, as this node's replica has them. Reads the store.
   Moves List() const;
 
-  // These moves of List() have nothing left to do, so kEndedMove takes their place. Blocks as above.
+  // Replaces the finished moves `ended` by kEndedMove. `moves` is a result of List(). Blocks like
+  // Order().
   void End(const std::vector<PartitionId>& ended, const Moves& moves);
 
-  // Removes older ones. Blocks as above, if there are any.
+  // Removes the orders that are older than a day. Blocks like Order() if there are any.
   void Forget();
 
  private:
@@ -53,7 +55,8 @@ class ManualMoves {
 
   Status ForEach(const std::function<void(PartitionId, const Record&)>& use) const;
   bool IsOld(const Record& record) const;
-  // Nothing as `value` removes it. A newer order stays as it is.
+  // Replaces the record by `value`, or removes it if `value` is `nullopt`. A newer order stays as
+  // it is.
   void Replace(PartitionId partition, const Record& record, std::optional<std::string> value);
 
   txn::TransactionManager& meta_;

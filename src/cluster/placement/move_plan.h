@@ -1,11 +1,11 @@
-// MovePlanner decides which replicas move now: those that a person has ordered, and those that the balance wants
-// (balance_plan.h).
+// MovePlanner decides which replicas move now: those that an administrator has ordered, and those
+// that the balance wants (balance_plan.h).
 //
 // A move that has begun continues while its nodes run and its copy fits, so that no copy is made in vain. An order keeps the balance away from
 // its own group only. Each round looks at the groups that have changed, and at the next few thousand of the others. The
 // work is done when it has seen all of them without finding a move.
 //
-// Pure. The node that leads the meta partition asks.
+// The class does no I/O. The node that leads the meta partition calls it.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,8 @@ namespace quorate::cluster {
 struct MovePlan {
   std::vector<ReplicaMove> beginning{};
   std::vector<ReplicaMove> continuing{};
-  // The new replica of these orders has replaced a voter, or the old one is gone otherwise.
+  // The orders whose new replica has replaced a voter, or whose old replica is gone for another
+  // reason.
   std::vector<PartitionId> ended{};
 };
 
@@ -32,29 +33,31 @@ class MovePlanner {
  public:
   static constexpr std::size_t kSeenInOneRound = 2000;
 
-  // A new group stays where it is for one round, in which its nodes measure it.
+  // Stores the report of a group. A new group stays where it is for one round, in which its nodes
+  // measure it.
   void Update(SurveyedGroup group);
   void Erase(PartitionId partition) { table_.Erase(partition); }
   const Groups& groups() const { return table_.groups(); }
 
-  // The nodes have changed, so any group may have to move.
+  // Has the planner look at all groups again, because the nodes have changed and any group may have
+  // to move.
   void ReconsiderAll();
-  // It adds the candidates, and the groups that stay or move, to `round`.
+  // Plans the next moves. It adds the candidates, and the groups that stay or move, to `round`.
   MovePlan Plan(BalanceRound round, const ManualMoves::Moves& orders);
 
   bool HasWork() const;
   bool IsPlanned(PartitionId partition) const { return planned_.contains(partition); }
-  // Plan() needs current reports of these.
+  // Returns the groups whose move has begun. Plan() needs current reports of them.
   std::set<PartitionId> ListBegun() const;
 
  private:
   struct Planned {
     MemberMove move;
-    bool is_ordered = false;  // By a person.
+    bool is_ordered = false;  // True if an administrator has ordered the move.
     bool has_begun = false;
     int unheeded = 0;  // Rounds in which the leader has not added the new replica.
   };
-  // Goes round a list of groups.
+  // The position of a scan that cycles through a list of groups.
   struct Scan {
     PartitionId last{};
     std::size_t left = 0;
@@ -68,13 +71,16 @@ class MovePlanner {
 
   GroupTable table_;
   std::map<PartitionId, Planned> planned_;
-  std::map<PartitionId, int> postponed_;  // For so many rounds, after their move has stalled.
-  std::set<PartitionId> changed_;         // Since the last round.
-  std::set<PartitionId> new_;             // Since the last round that knew the free space,
-  std::set<PartitionId> unmeasured_;      // and before that one.
+  // The number of rounds for which each group waits after its move has stalled.
+  std::map<PartitionId, int> postponed_;
+  std::set<PartitionId> changed_;  // The groups that have changed since the last round.
+  // The groups that are new since the last round that knew the free space.
+  std::set<PartitionId> new_;
+  std::set<PartitionId> unmeasured_;  // The groups that were new in that round.
   bool has_planned_ = false;
   Scan all_;
-  Scan large_;  // They may be few among many, and matter most.
+  // Large groups have a scan of their own, because they may be few among many and matter most.
+  Scan large_;
 };
 
 }  // namespace quorate::cluster

@@ -1,5 +1,6 @@
-// NodeCommands checks what administrators ask of nodes and replicas, and notes it in the catalog. The leaders of the
-// groups then carry it out (placement.h). cluster_admin.h has the errors. Safe from any thread; every call blocks.
+// NodeCommands validates the commands of administrators about nodes and replicas, and records them
+// in the catalog. The leaders of the groups then carry them out (placement.h). cluster_admin.h
+// lists the errors. Safe from any thread; every call blocks.
 #pragma once
 
 #include <string>
@@ -18,7 +19,7 @@ namespace quorate::cluster {
 
 class NodeCommands {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the NodeCommands.
   struct Deps {
     const NodeEnv& env;
     const Catalog& catalog;

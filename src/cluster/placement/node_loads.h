@@ -3,7 +3,7 @@
 // The replicas of a family share files. A node is taken to store these once, at the size of the largest shared part that
 // any of its replicas has. So the first fork on a node costs its full size, and only the last one frees it.
 //
-// Pure. The catalog's own replicas do not count.
+// The class does no I/O. The catalog's own replicas do not count.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,8 @@
 
 namespace quorate::cluster {
 
-// One replica each of some groups of a family, or of one group.
+// A Cargo is a set of replicas that move together: one replica each of one group, or of several
+// groups of a family.
 class Cargo {
  public:
   Cargo() = default;
@@ -28,7 +29,8 @@ class Cargo {
 
  private:
   friend class NodeLoads;
-  // How many replicas share so many bytes, the largest first.
+  // Maps a number of shared bytes to the number of replicas that share that many, the largest
+  // first.
   using SharedParts = std::map<std::uint64_t, std::size_t, std::greater<>>;
 
   std::size_t replicas_ = 0;
@@ -42,7 +44,7 @@ class NodeLoads {
   struct Sum {
     std::size_t replicas = 0;
     std::uint64_t bytes = 0;
-    std::size_t small = 0;  // Those of the replicas whose bytes are too few to be recorded.
+    std::size_t small = 0;  // The number of replicas that are too small for a recorded size.
 
     friend bool operator==(const Sum&, const Sum&) = default;
   };
@@ -50,21 +52,24 @@ class NodeLoads {
   NodeLoads() = default;
   explicit NodeLoads(const Groups& groups);
 
-  // With its voters and learners. Remove() takes exactly what Add() has got.
+  // Add or remove a group with all its voters and learners. Remove() must get exactly the group
+  // that Add() has got.
   void Add(const SurveyedGroup& group);
   void Remove(const SurveyedGroup& group);
-  // One replica.
+  // Add or remove the group's one replica on `node`.
   void Add(const SurveyedGroup& group, NodeId node);
   void Remove(const SurveyedGroup& group, NodeId node);
 
   Sum Of(NodeId node) const;
-  // The bytes that `node` needs for replicas that it lacks, and those that it gets back for replicas that it has.
+  // Costs() returns the bytes that `node` needs for replicas that it lacks. Frees() returns the
+  // bytes that it gets back for replicas that it has.
   std::uint64_t Costs(const Cargo& cargo, NodeId node) const;
   std::uint64_t Frees(const Cargo& cargo, NodeId node) const;
 
  private:
   std::map<NodeId, Sum> sums_;
-  std::map<std::pair<PartitionId, NodeId>, Cargo::SharedParts> families_;  // None is empty.
+  // No value in this map is empty.
+  std::map<std::pair<PartitionId, NodeId>, Cargo::SharedParts> families_;
 };
 
 }  // namespace quorate::cluster

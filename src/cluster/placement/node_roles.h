@@ -1,5 +1,5 @@
-// NodeRoles says what the nodes of the cluster are good for, as far as this one knows: which can take replicas, which
-// should lose them, and which may lead. Safe from any thread.
+// NodeRoles classifies the nodes of the cluster, as far as this node knows them: which can take
+// replicas, which should lose them, and which may lead. Safe from any thread.
 #pragma once
 
 #include <chrono>
@@ -21,38 +21,41 @@ namespace quorate::cluster {
 
 class NodeRoles {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the NodeRoles.
   struct Deps {
     NodeId self;
     const NodeTable& nodes;
     txn::TransactionManager& meta;
     const NodeHealth& health;
     peer::Links& links;
-    std::chrono::milliseconds replace_after;       // NodeOptions
-    const std::vector<std::string>& leader_zones;  // The same.
+    std::chrono::milliseconds replace_after;       // See NodeOptions.
+    const std::vector<std::string>& leader_zones;  // See NodeOptions.
     const std::function<bool(NodeId)>& has_ended;
   };
   explicit NodeRoles(const Deps& deps) : deps_(deps) {}
 
-  // What becomes of nodes that were not heard of for a short while.
+  // Selects how Sort() treats nodes that have been silent for a short while.
   enum class Silent : std::uint8_t { kLeftOut, kUsable };
   NodesForReplicas Sort(Silent silent_ones) const;
   std::vector<NodeId> ListMayLead() const;
-  // Whether they run or not. None if no zone is preferred.
+  // Returns the nodes in the leader zones, whether they run or not. The result is empty if no zone
+  // is preferred.
   std::vector<NodeId> ListInLeaderZones() const;
   Fitness FitnessOf(NodeId node) const;
-  // The others that may lead and are fitter than `bound`, the fittest first.
+  // ListFitterThan() returns the other nodes that may lead and are fitter than `bound`, the fittest
+  // first.
   using Successors = std::map<Fitness, std::vector<NodeId>>;
   Successors ListFitterThan(Fitness bound) const;
-  // Those that run and should have replicas, also the full ones.
+  // Returns the nodes that run and should have replicas, including those with full disks.
   std::vector<BalancedNode> ListToBalance() const;
-  // The number of other nodes that can take replicas.
+  // Returns the number of nodes other than `without` that can take replicas.
   std::size_t CountFree(NodeId without) const;
 
   NodeId self() const { return deps_.self; }
   std::size_t replicas() const { return deps_.nodes.replicas(); }
   bool IsAlive(NodeId node) const { return node == self() || deps_.links.IsAlive(node); }
-  // Its process is known to have ended. A node that is only silent may still serve clients.
+  // Returns whether the node's process is known to have ended. A node that is only silent may still
+  // serve clients.
   bool HasEnded(NodeId node) const { return deps_.has_ended(node); }
   bool IsReadReplica(NodeId node) const { return deps_.nodes.IsReadReplica(node); }
 

@@ -1,6 +1,6 @@
-// Placement keeps the members of the groups where the nodes of the cluster are: each group that this
-// node leads gets the members that PlanGroup() wants, one change at a time. It also hands the groups over to nodes that are
-// fitter to lead.
+// Placement adapts the members of the groups to the nodes of the cluster: each group that this node
+// leads gets the members that PlanGroup() wants, one change at a time. It also hands the groups
+// over to nodes that are fitter to lead.
 //
 // Safe from any thread. Every call may block.
 #pragma once
@@ -37,7 +37,7 @@ namespace quorate::cluster {
 
 class Placement {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the Placement.
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
@@ -62,32 +62,36 @@ class Placement {
   Placement(const Placement&) = delete;
   Placement& operator=(const Placement&) = delete;
 
-  // Twice a second, on one thread.
+  // Must be called twice a second, on one thread.
   void PlaceMembers();
-  // Now and then, on the same thread.
+  // Must be called periodically, on the thread of PlaceMembers().
   void ForgetExpired();
-  // Any thread.
+  // Forgets a deleted repository. Safe from any thread.
   void Forget(PartitionId deleted);
 
-  // Whether the group, which is led here, has all its members where they should be.
+  // Returns whether a group that this node leads has all its members where they should be.
   bool IsComplete(PartitionId partition) const;
-  // And the nodes have not changed since that was found.
+  // Returns whether the group is complete, and the nodes have not changed since that was found.
   bool IsStillComplete(PartitionId partition) const;
-  // The group is planned again. On the thread of PlaceMembers().
+  // Has the group planned again. Must be called on the thread of PlaceMembers().
   void Reconsider(PartitionId partition);
-  // What the groups that are led here and are not complete waited for in the last round, for a person.
+  // Returns what each incomplete group that this node leads waited for in the last round, as text
+  // for an administrator.
   std::map<PartitionId, std::string> ListWaits() const;
 
-  // Whether a read replica is copying the group, which must stay awake for that.
+  // Returns whether a read replica is copying the group, which must stay awake for the copy.
   bool Feeds(PartitionId partition) const;
-  // So many more groups may begin that.
+  // Returns the number of copies to read replicas that may still start.
   int CountFreeFeeds() const;
 
-  // The group moves one of its replicas if `node` leads it in the next minute. The order may get lost.
+  // Orders `node` to move one replica of the group, if that node leads the group within the next
+  // minute. The order may get lost.
   void OrderMoveAt(NodeId node, PartitionId partition, const MemberMove& move);
-  // The replica's node has deleted it. If it is a member of a group that is led here, another one takes its place.
+  // Reports that the replica's node has deleted it. If the replica is a member of a group that this
+  // node leads, another replica takes its place.
   void ReplaceDeleted(PartitionId partition, ReplicaId replica);
-  // Has `to` lead a group that is led here. kUnavailable: requests hold the replica, this node was chosen, or it is not led here.
+  // Transfers the leadership of a group from this node to `to`. Returns kUnavailable if requests
+  // hold the replica, if this node is the chosen leader, or if this node does not lead the group.
   Status MoveLeader(PartitionId partition, NodeId to);
 
   // Answers the calls of other nodes from now on.
@@ -102,7 +106,7 @@ class Placement {
   NodesForReplicas NodesForMeta(NodesForReplicas nodes) const;
   void MoveReplica(PartitionId partition, const MemberMove& move);
   std::optional<MemberMove> FindMove(PartitionId partition);
-  // False: none of them can take over.
+  // Returns false if none of the successors can take over.
   bool HandOver(Partition& partition, const NodeRoles::Successors& successors);
   Status HandOverToLeave(Partition& partition, const GroupState& group,
                          const std::vector<NodeId>& usable);
@@ -131,20 +135,26 @@ class Placement {
 
   const Deps deps_;
   std::atomic<bool> led_{true};
-  // Until then a hand-over is under way. Used on the thread of PlaceMembers().
+  // For each group, the time until which a hand-over is under way. Used on the thread of
+  // PlaceMembers().
   std::map<PartitionId, std::chrono::nanoseconds> next_attempts_;
-  std::map<PartitionId, LearnerRounds>
-      rounds_;                              // Of groups that are not complete. The same thread.
-  std::optional<bool> is_catalog_current_;  // In this round. The same thread.
+  // The learner rounds of incomplete groups. Used on the thread of PlaceMembers().
+  std::map<PartitionId, LearnerRounds> rounds_;
+  // Caches for one round whether this node's catalog is current. Used on the thread of
+  // PlaceMembers().
+  std::optional<bool> is_catalog_current_;
 
-  mutable Mutex mutex_;                                     // Guards what follows.
-  NodesForReplicas placed_for_ QUORATE_GUARDED_BY(mutex_);  // The next one holds for these nodes,
-  NodesForReplicas meta_placed_for_ QUORATE_GUARDED_BY(mutex_);   // and for the catalog for these.
-  std::set<PartitionId> complete_ QUORATE_GUARDED_BY(mutex_);     // Groups that need no change.
-  std::map<PartitionId, Feed> feeds_ QUORATE_GUARDED_BY(mutex_);  // Never kNothing.
+  mutable Mutex mutex_;  // Guards the members below.
+  // The nodes for which complete_ is valid.
+  NodesForReplicas placed_for_ QUORATE_GUARDED_BY(mutex_);
+  // The nodes for which the catalog's entry in complete_ is valid.
+  NodesForReplicas meta_placed_for_ QUORATE_GUARDED_BY(mutex_);
+  std::set<PartitionId> complete_ QUORATE_GUARDED_BY(mutex_);  // The groups that need no change.
+  // No value in this map is kNothing.
+  std::map<PartitionId, Feed> feeds_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, OrderedMove> moves_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, std::string> waits_ QUORATE_GUARDED_BY(mutex_);
-  // Until then a node counts as too small for a replica.
+  // The time until which a node counts as too small for a partition's replica.
   std::map<std::pair<PartitionId, NodeId>, std::chrono::nanoseconds> no_room_
       QUORATE_GUARDED_BY(mutex_);
   // Replicas that their nodes have deleted.

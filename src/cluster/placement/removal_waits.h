@@ -27,7 +27,7 @@ namespace quorate::cluster {
 
 class RemovalWaits {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the RemovalWaits.
   struct Deps {
     const DataDirectory& data;
     const Catalog& catalog;
@@ -41,7 +41,8 @@ class RemovalWaits {
   };
   explicit RemovalWaits(const Deps& deps) : deps_(deps) {}
 
-  // Empty only if the node does not leave. Blocks.
+  // Returns the reasons why the node is not removed yet. The result is empty only if the node is
+  // not leaving. Blocks.
   std::vector<RemovalWait> List(NodeId node) const;
 
   // Answers the calls of other nodes from now on.

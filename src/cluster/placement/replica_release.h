@@ -25,12 +25,12 @@
 
 namespace quorate::cluster {
 
-// For so long, the replicas of a node that does not answer count as held.
+// The replicas of a node that does not answer count as held for this long.
 inline constexpr std::chrono::seconds kSilentUseMax(30);
 
 class ReplicaRelease {
  public:
-  // All outlive it.
+  // The referenced objects must outlive the ReplicaRelease.
   struct Deps {
     const env::Clock& clock;
     const PartitionRegistry& registry;
@@ -45,8 +45,9 @@ class ReplicaRelease {
 
   void Register(RpcServer& rpc);
 
-  // On the leader. Ok: the replicas that `change` removes may go now. Otherwise the message says what they wait for.
-  // The silence of a node that is `gone`, or whose process has ended, delays nothing. Blocks.
+  // Runs on the leader. Returns Ok if the replicas that `change` removes may go now. Otherwise the
+  // error message states what they wait for. The silence of a node that is `gone`, or whose process
+  // has ended, delays nothing. Blocks.
   Status CheckMayChange(PartitionId partition, const consensus::ConfChange& change,
                         const std::vector<NodeId>& gone);
 
@@ -56,14 +57,14 @@ class ReplicaRelease {
     env::Future<Result<std::string>> answer;
   };
   struct AskedNode {
-    std::map<PartitionId, Question> questions;  // Without an answer so far.
+    std::map<PartitionId, Question> questions;  // The questions that have no answer yet.
     std::chrono::nanoseconds last_answer = std::chrono::nanoseconds::min();
     std::optional<std::chrono::nanoseconds> silent_since;
     std::chrono::nanoseconds last_miss{0};
   };
 
   Status CheckReleased(PartitionId partition, NodeId node, bool is_gone);
-  // Returns whether the replica is in use, or nothing without an answer.
+  // Returns whether the replica is in use, or `nullopt` if the node has not answered.
   std::optional<bool> Ask(PartitionId partition, NodeId node);
   // Returns for how long the node has not answered.
   std::chrono::nanoseconds NoteSilence(NodeId node);

@@ -1,7 +1,8 @@
 // ReplicaSizes keeps the records of how much disk the large replicas of this node take (LocalRecords), so
 // that the cluster can spread the data over its nodes.
 //
-// A partition is measured while it is open, and once more after it was closed. Then it does not grow, and its record holds.
+// A partition is measured while it is open, and once more after it was closed. A closed partition
+// does not grow, so its record stays valid.
 #pragma once
 
 #include <chrono>
@@ -23,13 +24,14 @@ namespace quorate::cluster {
 
 class ReplicaSizes {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the ReplicaSizes.
   struct Deps {
     const NodeEnv& env;
     const NodeStores& stores;
     LocalRecords& records;
     const Catalog& catalog;
-    std::function<std::string(StorageId storage_id)> folder_of;  // DataDirectory::partition()
+    // Calls DataDirectory::partition().
+    std::function<std::string(StorageId storage_id)> folder_of;
   };
 
   explicit ReplicaSizes(Deps deps) : deps_(std::move(deps)) {}
@@ -37,14 +39,15 @@ class ReplicaSizes {
   ReplicaSizes(const ReplicaSizes&) = delete;
   ReplicaSizes& operator=(const ReplicaSizes&) = delete;
 
-  // Every few seconds, on one thread. Reads the directories of some partitions that have changed.
-  // `open` is in the order of ids, and `closed` are those that were closed since the last call. Now and then, records
-  // without a replica are dropped. Returns the partitions whose records have changed.
+  // Must be called every few seconds, on one thread. Reads the directories of some partitions that
+  // have changed. `open` is in the order of ids, and `closed` lists the partitions that were closed
+  // since the last call. Now and then, records without a replica are dropped. Returns the
+  // partitions whose records have changed.
   std::vector<PartitionId> Poll(std::vector<std::shared_ptr<Partition>> open,
                                 const std::vector<PartitionId>& closed);
 
-  // On the same thread. The size of the largest replica that was set aside, and whose copy has yet to come. Each call
-  // reads only some further folders.
+  // Returns the size of the largest replica that was set aside and whose copy has yet to come. Each
+  // call reads only a few more folders. Must be called on the thread of Poll().
   std::uint64_t MeasureLargestFormer();
 
  private:
@@ -55,16 +58,16 @@ class ReplicaSizes {
 
   void MeasureOpen(std::vector<std::shared_ptr<Partition>> open);
   void ReviewRecords();
-  // These return false if the replica has no files yet.
+  // MeasureWithRelatives() and Measure() return false if the replica has no files yet.
   bool MeasureWithRelatives(PartitionId partition);
   bool Measure(PartitionId partition);
   bool HasRelatives(PartitionId partition) const;
 
   const Deps deps_;
-  PartitionId last_{};                // That was measured.
-  std::map<PartitionId, Seen> seen_;  // When open partitions were measured.
-  std::vector<PartitionId> changed_;  // In this Poll().
-  PartitionId reviewed_{};            // The last one so far.
+  PartitionId last_{};                // The partition that was measured last.
+  std::map<PartitionId, Seen> seen_;  // The last measurement of each open partition.
+  std::vector<PartitionId> changed_;  // The partitions whose records this Poll() has changed.
+  PartitionId reviewed_{};            // The last partition whose record was reviewed.
   std::chrono::nanoseconds reviews_at_{0};
   bool is_first_review_ = true;
   std::map<StorageId, std::uint64_t> former_;  // The bytes of replicas that were set aside.

@@ -1,6 +1,7 @@
 // Finds out whether the data would fit if some nodes left, or if the repositories had more replicas.
 //
-// It places the missing replicas one after the other, the largest first, and moves no other. Pure.
+// It places the missing replicas one after the other, the largest first, and moves no other. The
+// function is pure.
 #pragma once
 
 #include <cstddef>
@@ -13,7 +14,8 @@
 
 namespace quorate::cluster {
 
-// New replicas go to `targets`. Those on `leaving` nodes do not count among the `replicas`. Sets nothing of what is unknown.
+// New replicas go to `targets`. Replicas on `leaving` nodes do not count among the `replicas`. The
+// fields `unknown_nodes` and `unknown_repositories` of the result are not set.
 RoomForecast ForecastRoom(const Groups& groups, const NodeSpaceMap& targets,
                           const std::vector<NodeId>& leaving, std::size_t replicas);
 

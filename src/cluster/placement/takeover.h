@@ -9,8 +9,8 @@
 // A node takes over only from the ids that had its name when it joined, and from those that joined under that name later.
 // The second kind undoes a takeover. A member that moves to the name of another one replaces none (docs/decisions/0086).
 //
-// Each step is derived from the catalog and a NameRecord, so a restart continues with the next one. One thread at a time;
-// calls block, Poll() also on other nodes.
+// Each step is derived from the catalog and a NameRecord, so a restart continues with the next one.
+// One thread at a time may call it. Calls block, and Poll() also waits for other nodes.
 #pragma once
 
 #include <chrono>
@@ -34,23 +34,26 @@
 
 namespace quorate::cluster {
 
-// Whether HOST:PORT stands for one node. An IP address or `localhost` passes from one to the next.
+// Returns whether HOST:PORT identifies one node. An IP address or `localhost` does not, because it
+// passes from one node to the next.
 bool IsNameOfNode(std::string_view address);
 
-// The full nodes that share a name, each with the others. They are the two sides of a takeover that can still be undone.
+// Maps each full node that shares its name to the other nodes with that name. Such nodes are the
+// two sides of a takeover that can still be undone.
 using Namesakes = std::map<NodeId, std::vector<NodeId>>;
 Namesakes FindNamesakes(const NodeTable::Nodes& nodes);
 
-// kUnavailable: the group may still need the disk of `former`. It keeps `replicas` voters.
+// Returns kUnavailable if the group may still need the disk of `former`. `replicas` is the number
+// of voters that the group keeps.
 Status CheckHasLeft(const SurveyedGroup& group, NodeId former, NodeId successor,
                     std::size_t replicas);
 
 class Takeover {
  public:
-  // All references outlive it.
+  // The referenced objects must outlive the Takeover.
   struct Deps {
     NodeId self;
-    std::string address;  // That this node advertises.
+    std::string address;  // The address that this node advertises.
     const NodeEnv& env;
     kv::Store& store;
     const LocalRecords& records;
@@ -66,17 +69,19 @@ class Takeover {
   bool has_name() const { return IsNameOfNode(deps_.address); }
   // Decides which of the ids with this node's name it may take over from. REQUIRES: the catalog has passed a read barrier.
   Status FollowName();
-  // Those ids, unless this node reaches them. Removed ones are included.
+  // Returns the ids that FollowName() has selected, except for those that this node can reach.
+  // Removed ids are included.
   NodeTable::Nodes ListFormerIds() const;
 
-  // Twice a second. Step 3 surveys all groups, so it waits until this node `has_caught_up`.
+  // Takes the next step. Must be called twice a second. Step 3 surveys all groups, so it waits
+  // until `has_caught_up` is true.
   Status Poll(bool has_caught_up);
 
  private:
   struct Absence {
-    std::chrono::nanoseconds due;  // Of the next step.
+    std::chrono::nanoseconds due;  // The time of the next step.
     std::chrono::nanoseconds pause = std::chrono::milliseconds(500);
-    std::string reason{};  // That was logged last.
+    std::string reason{};  // The reason that was logged last.
   };
 
   bool IsMissedByMost(NodeId former) const;
@@ -84,7 +89,7 @@ class Takeover {
   Status RemoveIfEmptied(NodeId former);
 
   const Deps deps_;
-  std::optional<NameRecord> name_;  // Set by FollowName().
+  std::optional<NameRecord> name_;  // FollowName() sets this record.
   std::map<NodeId, Absence> absences_;
 };
 

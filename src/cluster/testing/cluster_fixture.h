@@ -1,5 +1,6 @@
-// Several nodes in one process, on real files and threads, that reach one another through memory.
-// Balancing, repacking, pruning and scrubbing are paused until a test resumes them.
+// ClusterTest runs several nodes in one process, on real files and threads. The nodes reach one
+// another through memory. Balancing, repacking, pruning and scrubbing are paused until a test
+// resumes them.
 #pragma once
 
 #include <gtest/gtest.h>
@@ -40,7 +41,7 @@ class ClusterTest : public ::testing::Test {
   }
 
  protected:
-  // Long enough for a busy machine. Nothing depends on it but how late a failure is noticed.
+  // This timeout is long enough for a busy machine. It affects only how late a failure is noticed.
   static constexpr std::chrono::seconds kWaitMax{60};
 
   static std::string AddressOf(std::size_t index) { return "node-" + std::to_string(index); }
@@ -50,7 +51,7 @@ class ClusterTest : public ::testing::Test {
     QUORATE_CHECK(SetPausedTasks(paused_));
   }
 
-  // A node that does not run yet. All but the first join it.
+  // Prepares a node without starting it. All nodes but the first join the first node.
   World& Prepare(std::size_t index) {
     if (nodes_.size() <= index) {
       nodes_.resize(index + 1);
@@ -86,7 +87,8 @@ class ClusterTest : public ::testing::Test {
     nodes_[index].reset();
   }
 
-  // Of three nodes with a repository, in which k is 1.
+  // Starts three nodes, and creates a repository in which the key "k" has the value "1". Returns
+  // its partition.
   PartitionId Replicate(const std::string& name) {
     Start(0);
     Start(1);
@@ -132,7 +134,8 @@ class ClusterTest : public ::testing::Test {
     return voters;
   }
 
-  // A node may not have heard of a repository yet, or not have its replica.
+  // Opens a repository, and retries because the node may not have heard of it yet, or may not have
+  // its replica.
   static std::shared_ptr<Repository> Open(World& node, const std::string& name) {
     World::Found found = Error(Code::kNotFound, "");
     EXPECT_TRUE(Eventually([&] {
@@ -147,8 +150,8 @@ class ClusterTest : public ::testing::Test {
     if (repository == nullptr) {
       return Error(Code::kNotFound, name);
     }
-    QUORATE_TRY(
-        World::Read(*repository, key));  // As a push does, it begins with what is committed.
+    // Like a push, the write begins from the committed state.
+    QUORATE_TRY(World::Read(*repository, key));
     return World::Write(*repository, key, value);
   }
   static std::string Read(World& node, const std::string& name, const std::string& key) {
@@ -177,7 +180,7 @@ class ClusterTest : public ::testing::Test {
     const auto receiver = repository->objects().NewReceiver();
     QUORATE_TRY(receiver->Write(push.pack));
     std::unique_ptr<objects::QuarantinedPack> pack = QUORATE_TRY(receiver->Finish());
-    QUORATE_TRY(pack->Persist());  // Unless the log will have it.
+    QUORATE_TRY(pack->Persist());  // This does nothing if the log will hold the pack.
     txn::Transaction transaction = QUORATE_TRY(repository->transactions().Begin({}));
     QUORATE_TRY(transaction.StagePack(repository->id(), std::move(pack)));
     auto [done, result] = World::Promise<Result<txn::CommitOutcome>>();

@@ -1,4 +1,5 @@
-// Links whose calls wait until the test answers them. One thread.
+// HeldCalls implements links whose calls wait until the test answers them. Only one thread may use
+// it.
 #pragma once
 
 #include <chrono>

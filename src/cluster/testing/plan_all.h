@@ -1,4 +1,4 @@
-// A round of the balance that looks at all groups, while none moves.
+// Plans one round of balancing that looks at all groups, while no move is under way.
 #pragma once
 
 #include <cstddef>

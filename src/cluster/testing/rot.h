@@ -1,4 +1,5 @@
-// Damages packs on disk, and finds damaged ones, for tests. Only for repositories with SHA-1.
+// These helpers damage packs on disk, and find damaged packs, for tests. They work only for
+// repositories with SHA-1.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +14,7 @@
 
 namespace quorate::cluster {
 
-// The packs of the replicas in a data directory, in order. Files may come and go meanwhile.
+// Returns the packs of the replicas in a data directory, in order. Files may come and go meanwhile.
 inline std::vector<std::filesystem::path> ListPacks(const std::string& data) {
   std::vector<std::filesystem::path> packs;
   for (const std::filesystem::path& path : env::PathsBelow(data)) {

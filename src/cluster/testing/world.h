@@ -1,4 +1,4 @@
-// What a node needs around it, for tests with real files and real threads.
+// World provides the environment of a node, for tests with real files and real threads.
 #pragma once
 
 #include <algorithm>
@@ -33,7 +33,7 @@
 
 namespace quorate::cluster {
 
-// A clock that an administrator has set.
+// SetClock is a clock that a test can set ahead, as an administrator might.
 class SetClock final : public env::Clock {
  public:
   std::chrono::nanoseconds Monotonic() const override { return clock_.Monotonic(); }
@@ -47,7 +47,7 @@ class SetClock final : public env::Clock {
   env::PosixClock clock_;
 };
 
-// One node at a time on one data directory. Calls wait for their callbacks.
+// World runs one node at a time on one data directory. Its calls wait for their callbacks.
 class World {
  public:
   using Found = Result<std::shared_ptr<Repository>>;
@@ -78,7 +78,8 @@ class World {
     }
   }
 
-  // So much time has really passed since the test began. Setting `clock.ahead` alone ages nothing.
+  // Pretends that `time` has really passed since the test began. Setting `clock.ahead` alone ages
+  // no data.
   void PassTo(std::chrono::microseconds time) {
     CountRunningTime();  // The node may not have read its clock in this term yet.
     clock.passed = std::max(clock.passed.load(), time);
@@ -102,7 +103,8 @@ class World {
     node->repositories().Delete(name, std::move(done));
     return result.get();
   }
-  // Without what the server does for webhooks, and without telling the other nodes.
+  // Renames a repository, without the server's work for webhooks and without notifying the other
+  // nodes.
   Status Rename(PartitionId partition, const std::string& to, bool reuses_name = false) {
     return node->metadata().ChangeAccess("test").Run([&](txn::Transaction& transaction) -> Status {
       const std::string from = node->catalog().FindName(partition).value_or("");
@@ -119,7 +121,7 @@ class World {
     return std::move(result);
   }
 
-  // Writes a key in the repository's partition: whether transactions can be committed.
+  // Writes a key in the repository's partition, which shows whether transactions can be committed.
   static Status Write(Repository& repository, const std::string& key, const std::string& value) {
     txn::Transaction transaction = QUORATE_TRY(repository.transactions().Begin({}));
     QUORATE_TRY(transaction.StageKey(key, std::nullopt, value));
@@ -155,7 +157,7 @@ class World {
     return store->Write(std::move(damage), {.sync = true});
   }
 
-  // As if the group had removed this node's replica.
+  // Deletes this node's replica, as if the group had removed it.
   Status DeleteReplica(PartitionId partition) {
     QUORATE_CHECK(node == nullptr);
     const auto store =
@@ -164,7 +166,7 @@ class World {
         .Destroy(FirstStorageId(partition));
   }
 
-  // As if another node had said that the data is an old copy.
+  // Marks the node for rejoining, as if another node had reported that its data is an old copy.
   Status Rejoin(std::vector<std::string> addresses) {
     QUORATE_CHECK(node == nullptr);
     const auto store =
@@ -205,7 +207,7 @@ class World {
 
   NodeOptions options;
   env::PosixFileSystem files;
-  env::FullDisk disk{files};  // What the node sees of it.
+  env::FullDisk disk{files};  // The file system as the node sees it.
   env::FakeMounts mounts;
   env::ScriptedChildren children;
   env::ChildLauncher* launcher = &children;

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <memory>
 #include <random>
 #include <string>
 #include <vector>
@@ -443,6 +444,29 @@ TEST_P(RepackTest, PacksThatACrashHasLeftBesideTheirReplacementGoWithoutSpace) {
 
   EXPECT_EQ(Packs(), 1U);
   ExpectSound(tips_);
+}
+
+TEST_P(RepackTest, TheInventoryNamesAReplacementThatItMissedInACrash) {
+  const auto saved = std::make_shared<Inventory>();
+  owner_.save = [saved](const Inventory& inventory, bool) {
+    *saved = inventory;
+    return Ok();
+  };
+  Reopen();
+  PushVersions(/*in_one_pack=*/false);
+  ASSERT_TRUE(store_->Flush() && store_->AdoptPacks());
+  owner_.inventory = *saved;  // The crash loses the later saves.
+  {
+    const auto reader = store_->PrepareForGit();
+    Repack();
+  }
+  Reopen();
+
+  ASSERT_TRUE(store_->Repack({.durable = newest_, .tips = tips_, .bytes_max = 1}));
+
+  EXPECT_EQ(Packs(), 1U);
+  EXPECT_EQ(saved->packs.size(), 1U);
+  EXPECT_TRUE(store_->CompareInventory());
 }
 
 INSTANTIATE_TEST_SUITE_P(Formats, RepackTest, kBothFormats, NameOfFormat);

@@ -194,6 +194,8 @@ Result<std::vector<PackFile>> Repacker::FindRedundant(const std::vector<PackFile
     const std::string path = context_.packs() + "/" + largest.name + ".pack";
     QUORATE_TRY(context_.damage.Reported(VerifyChecksum(context_.files, context_.format, path)));
     QUORATE_TRY(SyncStoreFolders(context_.files, context_.packs()));
+    // The interrupted run may not have saved the inventory, which must name the pack that stays.
+    context_.inventory.AdoptPack(largest.name);
   }
   return redundant;
 }

@@ -177,11 +177,13 @@ Status Repacker::IndexAndRetire(const std::vector<PackFile>& replaced, bool has_
 // Returns those of `packs` whose objects are all in the largest one. An interrupted run has left them, and removing them
 // needs no space.
 Result<std::vector<PackFile>> Repacker::FindRedundant(const std::vector<PackFile>& packs) {
-  const PackFile& largest = *std::ranges::max_element(
-      packs, {}, [](const PackFile& pack) { return std::pair(pack.objects, pack.bytes); });
+  // A start may remove a pack from small pushes, so such a pack cannot replace others.
+  const PackFile& largest = *std::ranges::max_element(packs, {}, [](const PackFile& pack) {
+    return std::pair(NewestEntryOf(pack.name) ? 0 : pack.objects, pack.bytes);
+  });
   std::vector<PackFile> redundant;
   if (NewestEntryOf(largest.name)) {
-    return redundant;  // A start may remove a pack from small pushes.
+    return redundant;
   }
   const std::string kept = QUORATE_TRY(VerifyIndexOf(largest));
   for (const PackFile& pack : packs) {

@@ -1,5 +1,5 @@
 // JoinRound collects the reasons why the addresses in `join` did not admit a new node, and decides
-// whether that node may bootstrap the cluster. It may do so only if every other node is waiting
+// whether that node may found a new cluster. It may do so only if every other node is waiting to join
 // too, because a node that does not answer may belong to a cluster. The class does no I/O.
 #pragma once
 
@@ -22,10 +22,10 @@ inline constexpr std::string_view kIsBootstrapping =
 
 class JoinRound {
  public:
-  // Records the refusal from `address`, one of the addresses that `entry` of the list resolves to.
+  // Records the refusal from `address`, one of the addresses that `entry` of `join` resolves to.
   void Add(const std::string& entry, const std::string& address, const Error& refusal);
 
-  // Checks whether this node may bootstrap the cluster. Fails with kUnavailable if another node is
+  // Checks whether this node may found the cluster. Fails with kUnavailable if another node is
   // not waiting, or if fewer than `nodes` nodes are waiting, including this one.
   Status MayFound(std::size_t nodes = 1) const;
   // Counts the other nodes that are waiting. A node that listens on both IPv4 and IPv6 counts once.

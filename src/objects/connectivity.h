@@ -25,10 +25,11 @@ struct Removal {
 
 struct ConnectivityRequest {
   std::vector<git::ObjectId> references{};
-  // The check starts at these objects as well as at `references`, but skips tips that do not exist.
+  // Further starting points, such as former values of references. Unlike `references`, they need not exist.
   std::vector<git::ObjectId> tips{};
-  Lsn as_of{};  // The log entry at which the caller read `references` and `tips`.
-  Removal removal{};
+  // The log entry at which the caller read `references` and `tips`. A drop after it turns kCorruption into kUnavailable.
+  Lsn as_of{};
+  Removal removal{};  // If it is empty, the check only looks for missing objects.
   // Returns whether an earlier check has shown that the store has every object that the given one reaches. May be null.
   std::function<bool(const git::ObjectId&)> is_complete{};
   std::function<bool()> cancelled{};  // May be null.

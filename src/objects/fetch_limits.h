@@ -8,7 +8,7 @@
 
 namespace quorate::objects {
 
-// The defaults suit a first attempt, which gives up early.
+// The defaults suit a first attempt, which gives up early. The next one sets `is_large`. If that fails, Git answers.
 struct FetchLimits {
   // The most objects that the planner may examine, whether it sends them or only compares with them.
   std::uint32_t objects_max = 1024;
@@ -17,8 +17,8 @@ struct FetchLimits {
   std::uint32_t clone_objects_max = 64;
   // If a fetch has more new commits than this, the planner uses bitmaps, which are then faster than comparing trees.
   std::uint32_t compared_commits_max = 256;
-  // In a large fetch, the planner searches the client's commits for the files that it would send. It searches one
-  // commit for each `bytes_per_known_commit` bytes of these files.
+  // A large fetch omits files that the client has in older commits, as after a rebase or revert. The planner searches
+  // one commit for each `bytes_per_known_commit` bytes of the files that it would send.
   std::uint32_t bytes_per_known_commit = 16 << 10;
   // The most bytes of commits, trees and tags that the planner may read.
   std::uint64_t bytes_max = 4 << 20;

@@ -1,7 +1,7 @@
 // Inventory lists the files that an object store should have.
 //
-// The store's owner saves the inventory outside the store. So a store that has lost a pack or its whole folder can be
-// distinguished from one that never had it. See docs/formats/objects.md.
+// The store's owner, the partition, saves the inventory outside the store. So a store that has lost a pack or its whole
+// folder can be distinguished from one that never had it. See docs/formats/objects.md.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,7 @@ struct Inventory {
                          const std::string& name) const;
 
   std::map<std::string, Pack> packs{};  // The key is the pack's name without a suffix.
-  // The CRC-32C values of kDroppedFile and kOriginFile, which have no checksums of their own. A file has two accepted
+  // The CRC-32C values of info/dropped and info/origin, which have no checksums of their own. A file has two accepted
   // values while it is being replaced. An absent file counts as empty.
   std::map<std::string, std::set<std::uint32_t>> info_files{};
   // True if the packs are known to have every object that the references reach. False if the inventory was taken from
@@ -61,8 +61,8 @@ struct StoreOwner {
   // The store calls this after it has removed its derived indexes (derived_indexes.h). Answers that Git made from them
   // may be wrong.
   std::function<void(const Error&)> on_indexes_discarded = [](const Error&) {};
-  // Returns whether a fork or the origin is missing on this disk. Such a relative could hard-link the store's packs
-  // once it is copied here.
+  // Returns whether a fork or the origin is missing on this disk. If so, a repack leaves one large pack as it is, so
+  // that the relative can hard-link it once it is copied here.
   std::function<bool()> has_absent_relative = [] { return false; };
 };
 

@@ -265,7 +265,7 @@ class ObjectStore final : public PackInstaller {
   Result<std::string> ReadSidePack(const Sha256Digest& digest, PackPart part, std::uint64_t offset,
                                    std::size_t size_max) const;
   // Copies a side pack through `read`. The copy is durable afterwards, and stays until it is installed, or until the
-  // next start finds no log entry that names it. At most one call may run for each pack. Fails with kCorruption if the
+  // next redo finds no log entry that names it. At most one call may run for each pack. Fails with kCorruption if the
   // bytes do not match the digest, or if the index is damaged.
   Status CopySidePack(const NamedPack& pack, const ReadPiece& read);
 
@@ -329,7 +329,7 @@ class ObjectStore final : public PackInstaller {
   Result<std::vector<std::string>> FindReferencesTo(const git::ObjectId& id,
                                                     const std::string& view, std::size_t names_max);
 
-  // Finishes the redo of a start (txn/internal/apply/recovery.h). Call it before the first push. It removes the
+  // Finishes the redo (txn/internal/apply/recovery.h). Call it before the first push. It removes the
   // unsynced packs whose objects the redo has installed again. `named` lists all side packs that the log names, and
   // these stay until they are installed. The call removes the other staged packs, which were left by pushes that a
   // crash interrupted.

@@ -27,8 +27,8 @@ struct PackRecord {
   PackKind kind = PackKind::kObjects;
 };
 
-// NamedPack identifies a pack beside the log, and a log entry that names it. An `entry` of 0 means that a later entry
-// may name the pack.
+// NamedPack identifies a pack beside the log, and a log entry that names it. An `entry` of 0 means that the entry has
+// yet to be appended.
 struct NamedPack {
   Sha256Digest digest;
   Lsn entry{};
@@ -39,7 +39,7 @@ struct NamedPack {
 
 // QuarantinedPack holds the data of a checked pack that no transaction has committed yet. Destroying it before
 // Persist() leaves nothing behind. After Persist() a pack beside the log stays until Install(), Discard() or
-// DropStagedExcept(), because an entry in the log may name it.
+// ObjectStore::DropStagedExcept(), because an entry in the log may name it.
 class QuarantinedPack {
  public:
   virtual ~QuarantinedPack() = default;
@@ -61,8 +61,8 @@ class PackInstaller {
  public:
   virtual ~PackInstaller() = default;
 
-  // Sets aside the files that a power cut may have torn. A start calls this before it installs the packs of all entries
-  // after `durable` again.
+  // Hides the files that a power cut may have torn. The partition calls this whenever it is opened, before the redo,
+  // which installs the packs of all entries after `durable` again.
   virtual Status BeginRedo(Lsn durable) = 0;
 
   // Installs the pack of the log entry `lsn`. After success, readers of this partition find every object of the pack,
@@ -89,8 +89,8 @@ class PackInstaller {
   virtual Status CheckOrigin(PartitionId partition, Lsn lsn) = 0;
 
   // Writes the objects that are still in memory to files, which the next sync of the file system makes durable. Returns
-  // a log entry F. After that sync, and once F is applied, the log need not keep the entries that were installed before
-  // this call. Safe from any thread.
+  // the newest log entry whose objects it has written so far. After that sync, and once that entry is applied, the
+  // log need not keep the entries that were installed before this call. Safe from any thread.
   virtual Result<Lsn> Flush() = 0;
 };
 

@@ -3,13 +3,13 @@
 // If this node has an older store of the same partition, the new store hard-links its packs, and only the objects that
 // those lack are sent:
 //
-//   link the old packs ─► compare names ─► have the others packed ─► copy that pack ─► check its names
+//   link the old packs ─► compare object ids ─► the source packs the rest ─► copy that pack ─► check its ids
 //
 // StoreCopy compares objects, not files, because each node repacks on its own. It copies all files if there is no older
-// store, or if that store lacks most objects. An older store with an object that the source lacks counts as a relative.
+// store, or if that store lacks many objects. It keeps no old pack with an object that the source lacks.
 // The derived indexes come from the same store as the packs (index_copy.h).
 //
-// A fork or origin on this node provides the packs that the source has under the same name. If the source has packed
+// A fork or origin on this node provides the packs that the source has under the same file name. If the source has packed
 // the same objects differently, the packs of such relatives take the place of the older store (family_files.h).
 //
 // One thread at a time may use a StoreCopy. Calls block.

@@ -72,7 +72,7 @@ struct KnownTip {
   Tip tip;
   // The LFS files that the segment names.
   std::set<Sha256Digest> lfs_files;
-  std::int64_t read_at = 0;
+  std::int64_t read_at = 0;  // The time is in seconds, like TipMemory::now.
 };
 // A cache of the tips of large segments, keyed by path, which contains the digest. A repository has
 // a new term whenever it wakes, and would otherwise download the same segments each time.

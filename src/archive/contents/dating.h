@@ -1,6 +1,6 @@
 // Dating tells whether a change precedes one moment, also if a clock was wrong. docs/formats/archive.md#wrong-clocks.
 //
-// The time of a change counts unless a witness contradicts it. The witnesses are the positions in the manifests around the
+// The time of a change counts unless other evidence contradicts it. The evidence is the positions in the manifests around the
 // moment, the time of the change's segment, its neighbours, and the faults of the clock that the manifests show or record.
 // Times are in microseconds since 1970. Safe from any thread.
 #pragma once

@@ -1,8 +1,8 @@
 // RestoreTestIndex keeps the records of restore tests (restore_test_records.h) in memory, ordered
-// by age.
+// by RestoreTestRecord::since. All integer times are in seconds since 1970.
 //
 // The first call reads all records. Each later call reads the changed ones, so its answer reflects
-// all that this node has applied. Safe from any thread. Calls block on the store, and fail like it.
+// all that this node has applied. Safe from any thread. Calls read the meta partition from RocksDB, and may block or fail.
 #pragma once
 
 #include <chrono>
@@ -53,7 +53,7 @@ class RestoreTestIndex {
     }
   };
   using Waiting = std::vector<std::pair<PartitionId, Times>>;
-  // All records, except those whose last attempt passed after `after` and not later than `until`.
+  // Returns all records, except those whose last attempt passed after `after` and not later than `until`.
   Result<Waiting> ListUnlessPassed(std::int64_t after, std::int64_t until);
 
  private:

@@ -42,7 +42,7 @@ class SegmentChain {
 // Routes determines the order in which a reader should try the segments of one timeline.
 //
 // A segment that overlaps what the reader already has is a last resort. Segments of format 1 omit
-// the values whose objects were removed meanwhile, so two of them can disagree on one entry. Each
+// the values of references whose objects were removed meanwhile, so two of them can disagree on one entry. Each
 // is consistent with the segment after which it was begun.
 class Routes {
  public:

@@ -91,7 +91,7 @@ class RestoreTester {
   cluster::PeriodicTasks keeping_;
   cluster::PeriodicTasks testing_;
 
-  // TestNext() owns the following members.
+  // TestNext() owns the following members. Times are in seconds since 1970.
   std::vector<PartitionId> due_;
   std::int64_t searched_at_ = 0;
   // The manifest's records for the next tests. They are cached, because reading the manifest may

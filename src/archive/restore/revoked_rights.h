@@ -38,7 +38,7 @@ struct Revoked {
 };
 
 // Returns the revocations by the key of the affected record. A deleted repository that is not in
-// `deleted` is presumed to have kept its name and to have had no mirror.
+// `deleted` is presumed to have kept its name and to have had no mirror. `now_unix` is in seconds.
 std::map<std::string, Revoked> FindRevoked(const ServerRecords& moment, const ServerRecords& later,
                                            const LastStates& deleted, std::int64_t now_unix);
 

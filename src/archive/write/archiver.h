@@ -93,7 +93,7 @@ class Archiver {
     // If false, the archive may have more changes, or another history.
     bool is_certain = true;
   };
-  // The state of a repository that this node leads, or that needs work. Times come from Now().
+  // The state of a repository that this node leads, or that needs work. Times are in seconds, from Now().
   struct Entry {
     // The name for messages. It may be a former name.
     std::string name;
@@ -227,7 +227,7 @@ class Archiver {
   std::atomic<bool> expires_{false};
   std::atomic<bool> wants_listed_{false};
   std::atomic<std::int64_t> next_check_{0};
-  // The time since which the control task has been waiting for the target, or 0.
+  // The time (from Now()) since which the control task has been waiting for the target, or 0.
   std::atomic<std::int64_t> touched_at_{0};
 
   // The following members are used only on `strand_`.

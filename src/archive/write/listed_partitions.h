@@ -1,5 +1,5 @@
-// ListedPartitions knows which repositories the manifests of an archive have named. A deletion waits for that. Each file is
-// read once, so the cost follows the changes.
+// ListedPartitions knows which repositories the recent manifests of an archive list. A restore finds no other repository,
+// so the deletion of a repository waits until it is listed. Each manifest is read once.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +17,7 @@ class ListedPartitions {
  public:
   // Reads the files that are new since the last call. One thread at a time. Blocks, and fails like ArchiveFiles.
   Status Update(const ArchiveFiles& files, std::int64_t now_unix_micros);
-  // Returns whether a manifest has listed the repository, which may have been deleted since. Safe
-  // from any thread.
+  // Returns whether a manifest has listed the repository, which may have been deleted since. Safe from any thread.
   bool Contains(PartitionId partition) const;
 
  private:

@@ -1,5 +1,5 @@
 // ClockWatch gives a node's env::WallClock its difference from other nodes, and warns of a clock that may be wrong. While no
-// other node answers, the only witness is the node's last reading before its start. The warning changes nothing else.
+// other node answers, the only evidence is the node's last reading before its start. The warning changes nothing else.
 //
 // The class is for one thread at a time. Poll() may block on the disk.
 #pragma once

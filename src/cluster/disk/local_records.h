@@ -137,7 +137,7 @@ class LocalRecords {
   // Stores the plan for a group, without a sync. nullopt removes the record.
   Status SavePlanned(PartitionId partition, const std::optional<PlannedGroup>& group);
 
-  // Returns the least id that the catalog may assign, or 0 if another node ensures that. The record
+  // Returns the least id that the catalog may assign, or 0 if another node raises the catalog's counter. The record
   // exists only until the first start after a recovery has prepared the node.
   Result<std::optional<PartitionId>> ReadFirstStart() const;
   Status ForgetFirstStart();  // The removal is durable when this returns.

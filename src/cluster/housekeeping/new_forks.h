@@ -1,6 +1,6 @@
 // NewForks removes the inherited objects of the forks that this node leads.
 //
-// Clients wait for that, so it runs beside other housekeeping, and takes one fork after the other
+// Clients wait for the removal, so it runs beside other housekeeping, and takes one fork after the other
 // without a pause. Two origins are served at once, so that the first fork of a large one delays no
 // other fork. The forks of one origin take turns, because each uses what the one before has read.
 //

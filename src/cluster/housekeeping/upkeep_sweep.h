@@ -2,7 +2,7 @@
 // Housekeeping works only on what is open. It reports how long the most overdue job of each kind has waited.
 //
 // A pass over all replicas begins at each start, and then hourly. The most overdue ones are opened first, a few at a time,
-// and each at most once an hour. Every voter of a group may do that: the leader prunes, and its PruneRecord reaches all.
+// and each at most once an hour. Every voter of a group may open it: the leader prunes, and its PruneRecord reaches all.
 //
 // One thread at a time may call it. Calls block.
 #pragma once

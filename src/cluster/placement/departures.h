@@ -34,7 +34,7 @@ class Departures {
     NodeCommands& commands;
     const GroupSurvey& survey;
     peer::Links& links;
-    std::function<std::chrono::milliseconds()> leave_notice;
+    std::function<std::chrono::milliseconds()> leave_notice;  // See NodeOptions::leave_notice.
   };
   explicit Departures(const Deps& deps) : deps_(deps) {}
 

@@ -32,7 +32,7 @@ class StaleReads {
     const env::Clock& clock;
     const txn::Pace& pace;
     LocalRecords& records;
-    std::function<bool(NodeId)> reaches;
+    std::function<bool(NodeId)> reaches;  // Calls peer::Links::Reaches().
   };
 
   explicit StaleReads(Deps deps);

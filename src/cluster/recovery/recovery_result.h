@@ -1,5 +1,5 @@
-// The steps after Recover() on a node that runs again: it finishes the plan, compares the result
-// with the plan, and reports both.
+// The last step of a recovery (recovery.h). When a surviving node runs again, it finishes the
+// RecoveryPlan, compares the result with the plan, and reports both.
 #pragma once
 
 #include <string>
@@ -19,15 +19,15 @@
 namespace quorate::cluster {
 
 // The first start after a recovery keeps the catalog from assigning an id that any survivor has
-// used, and sets aside all data that no name leads to. After a crash the next start repeats these
-// steps. Each start moves the folders of the replicas that the recovery did not choose. Blocks.
+// used, and sets aside the replicas that the catalog does not list. After a crash the next start repeats these
+// steps. Each start renames the folders of replicas that the recovery did not choose to unchosen-<storage id>. Blocks.
 // REQUIRES: the node serves nothing yet, and has removed no data.
 Status PrepareRecoveredNode(txn::TransactionManager& meta, DataDirectory& data,
                             const log::LogStore& logs, LocalRecords& records);
 
 // RecoveryCheck reads each group whose chosen replica was on this node as a client would, and looks
 // for the repository and the newest transaction that the plan has promised. It logs a difference,
-// and reports it until an operator discards it.
+// and reports it until an operator runs `quorate cluster discard`.
 //
 // One thread at a time may use it. Poll() blocks on other nodes, for some seconds at most.
 class RecoveryCheck {

@@ -21,7 +21,7 @@ namespace quorate::cluster {
 Status MakeBareRepository(StorageId storage_id, const std::string& root, const NodeStores& stores,
                           const NodeEnv& env);
 
-// Gives each LFS file of the folder `root` a second name, under which git-lfs finds it. May be repeated. Blocks.
+// Gives each LFS file of the folder `root` a hard link or copy where git-lfs looks for it. May be repeated. Blocks.
 Status OfferLfsFilesToGit(const std::string& root, env::FileSystem& files);
 // Lists the LFS files in the folder `root`, whether or not they have records. Blocks.
 Result<std::vector<Sha256Digest>> ListLfsFilesOfFolder(const std::string& root,

@@ -49,7 +49,7 @@ struct RepositoriesOptions {
   int openings_max = 1;  // See NodeOptions::openings_max.
   // The limit of waiting callers for one repository. Further callers get kResourceExhausted.
   std::size_t waiters_max = 10'000;
-  std::function<void(std::size_t)> on_appended{};
+  std::function<void(std::size_t)> on_appended{};                         // See PartitionOptions.
   std::function<std::uint64_t()> spare_bytes{};                           // See PartitionOptions.
   std::function<std::uint64_t()> spare_bytes_in_need{};                   // See PartitionOptions.
   std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};  // See PartitionOptions.
@@ -75,7 +75,7 @@ struct RepositoriesOptions {
   // them.
   std::function<void(const std::string& name, const CatalogRecord& record, Callback<> done)>
       bootstrap_on_peers{};
-  std::function<void(PartitionId id, ReplicaId leader)> on_behind{};
+  std::function<void(PartitionId id, ReplicaId leader)> on_behind{};  // See PartitionOptions.
   OnFinding on_finding{};
 };
 

@@ -1,4 +1,4 @@
-// The call with which `quorate cluster bootstrap` asks a node to found the cluster.
+// With this call `quorate cluster bootstrap`, the remote form of `cluster init`, asks a node to found the cluster.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,8 @@
 
 namespace quorate::cluster::internal {
 
-// Any node accepts this call. The request is the number of nodes that must be waiting. Answer:
-// InitResponse.
+// Any node accepts this call. The request is the number of nodes that must be waiting to join. The answer
+// is an InitResponse.
 inline constexpr std::string_view kInit = peer::kInitMethod;
 struct InitResponse {
   // True if this call has founded the cluster.

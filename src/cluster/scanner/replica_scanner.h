@@ -2,7 +2,7 @@
 //
 // A subscriber can ask for a *pass*, which offers it every repository of the catalog once. Passes go round the partition
 // ids, and a new one joins at the present position, so that passes which overlap share their reads. Subscribers that read
-// folders have a slower round of their own, and the status never waits for that. Without a pass or a change, the scanner
+// folders have a slower round of their own, and the status never waits for that round. Without a pass or a change, the scanner
 // reads nothing.
 //
 // Safe from any thread. The scanner has no thread of its own: offers run inside Continue() and CatchUp(), which block.

@@ -1,5 +1,5 @@
 // InventoryAudit compares the files of all replicas of this node with their inventories: after each start, and then daily
-// or with each pass of scrubbing. It reads no pack for that, and wakes no group.
+// or with each pass of scrubbing. It reads no pack, and wakes no group.
 //
 // It opens only a replica that differs, has a damaged derived index, or has no verified inventory yet. The open replica
 // reports its damage itself (Finding).

@@ -1,6 +1,6 @@
 // PackScanner reads all packs, indexes and LFS files of this node against their checksums, again and again, at a
 // limited rate. It opens no partition, so it wakes no group. The file DATA/scrub lets a pass continue after a restart.
-// A pass reads a file with several names once, and reports its damage for each replica that has it.
+// A pass reads a file with several hard links once, and reports its damage for each replica that has it.
 //
 // Continue() is for one thread at a time, and blocks. checked_since() is safe from any thread.
 #pragma once
@@ -38,7 +38,7 @@ class PackScanner {
     // Returns the storage ids of the replicas in use, in ascending order. Some replicas may have no
     // folder.
     std::function<std::vector<StorageId>()> list_replicas;
-    // Returns `nullopt` if the data is not a replica in use.
+    // Returns `nullopt` if the storage id belongs to no replica in use.
     std::function<std::optional<git::ObjectFormat>(StorageId storage_id)> find_format;
     // Is called when a file or folder cannot be read, or a power cut may have torn it.
     std::function<void(StorageId storage_id, const Error& why)> on_suspicion;
@@ -52,7 +52,7 @@ class PackScanner {
     std::function<bool()> is_wanted{};
     // Returns a counter that changes when a damaged file is replaced under the same name.
     std::function<std::uint64_t()> generation;
-    bool reads_only_packs = false;
+    bool reads_only_packs = false;  // If true, a pass skips LFS files and derived indexes.
   };
 
   explicit PackScanner(Deps deps);
@@ -114,7 +114,7 @@ class PackScanner {
   int lfs_ranges_left_ = 0;
   std::deque<Sha256Digest> lfs_files_;
   std::optional<Sha256Hasher> lfs_hasher_;
-  // The files with several names that this pass has read.
+  // The files with several hard links that this pass has read.
   std::map<NameAndSize, SharedFile> shared_;
   std::uint64_t generation_ = 0;  // The generation for which shared_ and check_ are valid.
   std::chrono::nanoseconds saved_at_{0};

@@ -8,7 +8,7 @@
 // compare its files. After such a report, or a check that finds damage, other nodes serve its clients and lead its group.
 // If no other replica is better, the damaged one continues serving what it can.
 //
-// The damaged file may have other names in origins and forks, which may sleep. So a second PackScanner reads the packs of a
+// The damaged file may have hard links in origins and forks, which may sleep. So a second PackScanner reads the packs of a
 // newly damaged replica at once. Until it has ended, the whole family is diverted, and then each replica that links a
 // damaged pack. After the first repair, DamagedPacks replaces the other links.
 // A third PackScanner reads the rest of the family at the usual rate.

@@ -1,8 +1,8 @@
 // CatchUp wakes the sleeping groups that have changed while this node was stopped, or in which
-// another node lacks something. After a start it compares the ends of this node's logs once with
-// each other node, as soon as that node can accept entries.
+// another node lacks entries. After the node starts, it compares the last LSNs of its closed replicas
+// once with each other node, as soon as that node is reachable and neither disk is full.
 //
-// Poll() is for one thread at a time, and blocks on other nodes.
+// Poll() is for one thread at a time, and blocks on other nodes. The next call repeats a failed comparison.
 #pragma once
 
 #include <map>
@@ -39,8 +39,8 @@ class CatchUp {
 
   Status Poll();
   // Returns the groups whose closed replica on this node is missing, has unapplied entries, or has
-  // a log that ends at another position than that of a voter among `nodes`. Safe from any thread.
-  // Blocks.
+  // a log that ends at another LSN than that of a voter among `nodes`. Readiness uses this to decide
+  // which groups to wake. Safe from any thread. Blocks.
   Result<std::set<PartitionId>> ListDifferent(const std::vector<NodeId>& nodes,
                                               const Groups& groups) const;
 

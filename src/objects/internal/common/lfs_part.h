@@ -24,7 +24,7 @@ class LfsStore::Part {
       : files_(files), path_(std::move(path)), file_(std::move(file)) {}
   ~Part() {
     file_.reset();
-    static_cast<void>(files_.RemoveAll(path_));  // The next start empties the folder.
+    static_cast<void>(files_.RemoveAll(path_));  // Opening the store empties the folder.
   }
 
   Part(const Part&) = delete;

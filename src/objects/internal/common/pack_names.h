@@ -4,7 +4,7 @@
 //   pack-<lsn>-<checksum>    written by this node from small packs; <lsn> is the newest entry in it
 //   pack-<checksum>          written by `git pack-objects`, or stored before packs had these names
 //
-// Git does not mind how a pack is named. The second kind is not synced when it is written. At the next start the log
+// Git does not mind how a pack is named. The second kind is not synced when it is written. At the next redo the log
 // has every entry whose objects may be torn, and <lsn> shows which packs to drop.
 #pragma once
 

@@ -25,7 +25,7 @@ struct WalkedCommit : git::CommitLinks {
   bool is_cut = false;          // The walk does not follow this commit's parents.
   bool seen = false;            // The commit has been in the queue.
   bool queued = false;          // The commit is in the queue now.
-  bool ordered = false;
+  bool ordered = false;         // ParentsFirst() has reached the commit, or must leave it out.
   // The depth is 1 for a commit at which counting begins, and 0 for a commit beyond the requested depth.
   std::uint32_t depth = 0;
   // If this commit deepens the client's shallow history, `deepens` is a descendant that the client has.
@@ -59,7 +59,7 @@ class CommitWalk {
   // Ends the history at the client's shallow commits and, unless `depth` is 0, that many commits from the
   // wants. Call it once, after all wants and shallow commits are added.
   // A relative depth counts from the parents of the shallow commits. It fails with kInvalidArgument if one of
-  // them is not found in the history of the wants, because then the references decide whether it is deepened.
+  // them is not found in the history of the wants, because Git must then search from all references.
   Result<Boundary> Cut(std::uint32_t depth, bool is_relative);
 
   // FindNew() returns the commits to send, each after its parents, or nullopt if there are more than `count_max`. If

@@ -2,7 +2,7 @@
 //
 // Readers do not find these objects. So every replica refuses a push that builds on them, whether or not its
 // housekeeping has erased them. An object that is pushed again leaves the list. The file reflects the newest flush, and
-// a start redoes later changes from the log, as it does for packs. See docs/formats/objects.md.
+// the redo repeats later changes from the log, as it does for packs. See docs/formats/objects.md.
 //
 // Safe from any thread.
 #pragma once

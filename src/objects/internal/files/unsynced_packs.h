@@ -1,8 +1,8 @@
 // UnsyncedPacks hides and then removes the packs that this node wrote and did not sync before it stopped.
 //
-// A power cut may have torn these packs. The log has all their objects, and a start installs them again. Until then the
+// A power cut may have torn these packs. The log has all their objects, and the redo installs them again. Until then the
 // files are only renamed to "<name>.unsynced", which no reader looks for. So an operator can rescue them if the log
-// turns out to be damaged. One thread at a time may use the class.
+// turns out to be damaged. A pack's name shows its newest entry (pack_names.h). One thread at a time may use the class.
 #pragma once
 
 #include <set>

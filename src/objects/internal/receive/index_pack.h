@@ -30,8 +30,8 @@ class IndexPack {
     // kStrict checks the pack of a push. Its objects must be well-formed and readable by the server, and every object
     // that they refer to must exist.
     kStrict,
-    // kAnySize checks like kStrict, but does not limit the size of the pack or of its objects. Only Git reads the
-    // entries.
+    // kAnySize checks like kStrict, but does not limit the size of the pack or of its objects. It is for a pack from
+    // the archive. The server does not check that it can read the objects itself.
     kAnySize,
     // kNone is for a pack that passed the checks when it was received. The process does not see the store, because
     // after a power cut the store may have torn copies of the same objects. So the pack must be complete. A thin one
@@ -45,7 +45,7 @@ class IndexPack {
   static Result<std::unique_ptr<IndexPack>> Start(
       StoreContext& context, Checks checks, std::uint32_t objects, OnProgress on_progress,
       std::stop_token cancelled, const git::FsckLevels& levels = git::FsckLevels());
-  // Of() writes a pack with the objects `heads`, and starts no process. The result needs no Finish().
+  // Of() writes a pack, and starts no process. `heads` has the type and size of each object. The result needs no Finish().
   using Heads = std::vector<std::pair<git::ObjectId, ObjectHead>>;
   static Result<std::unique_ptr<IndexPack>> Of(StoreContext& context,
                                                const git::CompletedPack& completed, Heads heads);

@@ -1,7 +1,7 @@
 // Receiver receives and checks the pack of one push. A small pack stays in memory. Any other pack goes to a quarantine
 // directory: in process if it fits into memory, or else through `git index-pack`.
 //
-// Used by one thread at a time; calls block. After a crash the next start empties the quarantines.
+// Used by one thread at a time; calls block. After a crash ObjectStore::Open() empties the quarantines.
 #pragma once
 
 #include <memory>

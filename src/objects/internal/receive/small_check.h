@@ -16,7 +16,7 @@ namespace quorate::objects::internal {
 
 struct SmallPackObjects {
   std::vector<git::UnpackedObject> objects;
-  std::vector<git::SpecialFile> special_files;  // Git must check their content; see CheckedObject.
+  std::vector<git::SpecialFile> special_files;  // Files such as .gitmodules, which Git must check.
   std::vector<std::string> warnings;            // See CheckedObject.
   std::vector<git::ObjectId> bases;  // The objects of the store on which the pack's deltas build.
 };
@@ -27,9 +27,9 @@ git::FindBase StoreBases(ObjectReader& reader);
 git::FindBase BasesForRedo(ObjectReader& reader);
 
 // Unpacks and checks a pack. Each object must be well-formed according to `levels`. Each object
-// that it refers to must be in the pack, in the store or `pending`, and have the right type. Fails
-// like ReadPack(); kResourceExhausted means that Git must judge the pack. The caller limits the number
-// of objects. `bases` gets the objects that complete a thin pack.
+// that it refers to must be in the pack, in the store or `pending` (PackReceiver::BuildOn()), and have the right
+// type. Fails like ReadPack(); kResourceExhausted means that Git must judge the pack. The caller limits the number
+// of objects. `bases` gets the content of SmallPackObjects::bases, which completes a thin pack.
 Result<SmallPackObjects> CheckSmallPack(StoreContext& context, const git::FsckLevels& levels,
                                         std::string_view pack,
                                         const PackReceiver::FindPending& pending,

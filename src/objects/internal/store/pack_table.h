@@ -41,7 +41,7 @@ class PackTable {
   // Returns the names of the replaced packs. A hold that is taken now does not keep them.
   std::set<std::string> ListRetired() const;
   void EraseRetired(std::vector<PackFile>& packs) const;
-  // Erases from `packs` those of entries after `durable`, which a start may have to install again.
+  // Erases from `packs` those of entries after `durable`, which the redo may have to install again.
   void EraseNamedByLog(std::vector<PackFile>& packs, Lsn durable);
 
   // Takes replaced packs out of the inventory, and schedules their removal.

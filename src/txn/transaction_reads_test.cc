@@ -66,12 +66,13 @@ class KeysTest {
       Commit(std::move(transaction));
       committed = std::move(own);
     }
-    // Only positions and ids of transactions moved.
+    // Only the position, the hash of the history and the ids of transactions have changed.
     const auto after = Internal(*world_.manager().LocalSnapshot());
     for (const auto& [key, value] : before) {
       const auto at = after.find(key);
       ASSERT_NE(at, after.end());
-      ASSERT_TRUE(at->second == value || key == internal::AppliedKey(World::kStorageId));
+      ASSERT_TRUE(at->second == value || key == internal::AppliedKey(World::kStorageId) ||
+                  key == internal::HistoryHashKey(World::kStorageId));
     }
   }
 

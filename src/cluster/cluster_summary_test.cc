@@ -44,6 +44,16 @@ PartitionVerdicts VerdictsOf(const std::vector<PartitionDescription>& partitions
   return verdicts;
 }
 
+// DescribePartitions() leaves out what depends on other nodes.
+PartitionVerdicts LocalVerdictsOf(std::vector<PartitionDescription> partitions) {
+  for (PartitionDescription& one : partitions) {
+    one.available = true;
+    one.majority = one.replicas_missing = 0;
+    one.move.reset();
+  }
+  return VerdictsOf(partitions);
+}
+
 class ClusterSummaryTest : public ClusterTest {
  public:
   static constexpr std::size_t kNodeCount = 5;
@@ -107,7 +117,7 @@ class ClusterSummaryTest : public ClusterTest {
     const ClusterDescription cluster = node.admin().DescribeCluster().value();
     std::vector<PartitionDescription> here = node.admin().DescribePartitions().value();
     std::erase_if(here, [](const PartitionDescription& one) { return one.voters.empty(); });
-    return std::tuple(VerdictsOf(cluster.partitions), VerdictsOf(here));
+    return std::tuple(VerdictsOf(cluster.partitions), LocalVerdictsOf(here));
   }
 
   // The cluster keeps working, so only a summary between two equal readings has an expected value.
@@ -116,7 +126,7 @@ class ClusterSummaryTest : public ClusterTest {
       const auto before = ReadAll(node);
       const auto shortest = VerdictsOf(node.admin().SummarizeCluster(0)->partitions);
       const auto summary =
-          std::tuple(shortest, VerdictsOf(node.admin().SummarizeLocally().partitions));
+          std::tuple(shortest, LocalVerdictsOf(node.admin().SummarizeLocally().partitions));
       if (before != ReadAll(node)) {
         return false;
       }

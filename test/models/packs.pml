@@ -104,7 +104,7 @@ inline keep(lsn) { named = true; old = false; named_by = MAX(named_by, lsn) }
 // code: StagedPacks::Forget()
 inline forget() { named = false; old = false; named_by = 0 }
 
-// code: Repacker::KeepFor()
+// code: PackTable::KeepFor()
 inline pin(lsn) { pinned = true; pinned_by = MAX(pinned_by, lsn) }
 
 // code: SyncStagedNames()
@@ -299,7 +299,7 @@ inline Sweep() {
 }
 
 // A replica with other members also waits for compaction, so that they can still fetch the pack.
-// code: Partition::RepackObjects() Repacker::Removable() Repacker::Join()
+// code: Partition::RepackObjects() PackTable::EraseNamedByLog() Repacker::RepackPacks()
 inline BeginRepack() {
   d_step {
     !joining ->
@@ -310,7 +310,7 @@ inline BeginRepack() {
   }
 }
 
-// code: Repacker::Retire()
+// code: PackTable::Retire()
 inline Retire() {
   d_step {
     joining ->
@@ -320,7 +320,7 @@ inline Retire() {
   }
 }
 
-// code: Repacker::RemoveRetired()
+// code: PackTable::RemoveRetired()
 inline RemoveRetired() {
   d_step {
     retired ->

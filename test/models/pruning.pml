@@ -317,7 +317,7 @@ inline BeginRepack() {
   }
 }
 
-// code: Repacker::Join() Repacker::NamesWithout() Repacker::ForgetDropped()
+// code: Repacker::RepackPacks() Repacker::NamesWithout() Repacker::ForgetDropped()
 inline Erase() {
   d_step {
     repack.runs ->

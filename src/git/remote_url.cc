@@ -78,15 +78,14 @@ RemoteUrl ParseRemoteUrl(std::string_view text) {
     parts.scheme = parts.scheme == "git+ssh" || parts.scheme == "ssh+git" ? "ssh" : parts.scheme;
     text.remove_prefix(mark + 3);
   }
-  parts.authority =
-      text.substr(0, has_scheme ? text.find('/') : FindColonAfterHost(text));
+  parts.authority = text.substr(0, has_scheme ? text.find('/') : FindColonAfterHost(text));
   parts.path = text.substr(parts.authority.size());
   // NAME::ADDRESS would start a helper program.
   const bool is_remote = has_scheme ? !parts.scheme.empty()
                                     : parts.path.starts_with(':') && !parts.path.starts_with("::");
   if (!is_remote || !ParseAuthority(parts.authority, parts)) {
     parts.host = {};
- parts.port.reset();
+    parts.port.reset();
   }
   return parts;
 }

@@ -53,12 +53,29 @@ TEST(RouteMatchTest, EveryRouteOfARepositoryTakesPlainSlashesAndTheSuffix) {
 }
 
 TEST(RouteMatchTest, TheRoutesOfRelease04AlsoTakeANameWithoutTheSuffix) {
-  for (const std::string row :
-       {"GET ", "PATCH ", "DELETE ", "GET /log", "GET /changes", "GET /config", "PATCH /config",
-        "GET /consumers", "POST /consumers", "POST /gc", "POST /fsck", "POST /purge", "POST /fork",
-        "POST /rename", "POST /restore", "POST /archive", "PUT /config/x.git",
-        "POST /consumers/c.git/ack", "DELETE /consumers/c.git", "DELETE /consumers/%6Cog",
-        "GET /transactions/1", "GET /config/", "GET /consumers/"}) {
+  for (const std::string row : {"GET ",
+                                "PATCH ",
+                                "DELETE ",
+                                "GET /log",
+                                "GET /changes",
+                                "GET /config",
+                                "PATCH /config",
+                                "GET /consumers",
+                                "POST /consumers",
+                                "POST /gc",
+                                "POST /fsck",
+                                "POST /purge",
+                                "POST /fork",
+                                "POST /rename",
+                                "POST /restore",
+                                "POST /archive",
+                                "PUT /config/x.git",
+                                "POST /consumers/c.git/ack",
+                                "DELETE /consumers/c.git",
+                                "DELETE /consumers/%6Cog",
+                                "GET /transactions/1",
+                                "GET /config/",
+                                "GET /consumers/"}) {
     const std::string method = row.substr(0, row.find(' '));
     const std::string resource = row.substr(method.size() + 1);
     const std::string expected = Matched(method, "repositories/a/b.git" + resource);

@@ -1,6 +1,6 @@
-// Mutex, MutexLock and Condition: like those of the standard library, but clang checks their use. A
-// member that is marked QUORATE_GUARDED_BY(mutex_) can be used only while mutex_ is locked, and a
-// function that is marked QUORATE_REQUIRES(mutex_) can be called only then.
+// Mutex, MutexLock and ConditionVariable: like those of the standard library, but clang checks
+// their use. A member that is marked QUORATE_GUARDED_BY(mutex_) can be used only while mutex_ is
+// locked, and a function that is marked QUORATE_REQUIRES(mutex_) can be called only then.
 //
 // Clang looks at each function by itself. A lambda that runs under the lock of its caller needs
 // QUORATE_REQUIRES too.
@@ -41,7 +41,7 @@ class QUORATE_CAPABILITY("mutex") Mutex {
   }
 
  private:
-  friend class Condition;
+  friend class ConditionVariable;
   std::mutex mutex_;
 };
 
@@ -73,7 +73,7 @@ class QUORATE_SCOPED_CAPABILITY MutexLock {
 };
 
 // Wait for it in a loop that looks whether it is true now.
-class Condition {
+class ConditionVariable {
  public:
   void Wait(Mutex& mutex) QUORATE_REQUIRES(mutex) {
     std::unique_lock lock(mutex.mutex_, std::adopt_lock);

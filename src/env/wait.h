@@ -36,7 +36,7 @@ class Event {
 
  private:
   Mutex mutex_;
-  Condition changed_;
+  ConditionVariable changed_;
   bool is_set_ QUORATE_GUARDED_BY(mutex_) = false;
 };
 

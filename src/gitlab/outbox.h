@@ -94,7 +94,7 @@ class Outbox final : private changefeed::Follower {
   const std::unique_ptr<env::Strand> strand_ = pool_.NewStrand();
 
   mutable Mutex mutex_;
-  Condition removed_;
+  ConditionVariable removed_;
   std::set<std::string> in_progress_ QUORATE_GUARDED_BY(mutex_);
   std::map<PartitionId, Removal> removals_ QUORATE_GUARDED_BY(mutex_);
   std::unique_ptr<env::Timer> timer_ QUORATE_GUARDED_BY(mutex_);  // Runs while removals_ has any.

@@ -47,7 +47,7 @@ class EventSender {
   env::Metrics& metrics_;
 
   Mutex mutex_;
-  Condition rendered_;
+  ConditionVariable rendered_;
   int rendering_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 

@@ -222,7 +222,7 @@ class LogStore {
   std::shared_ptr<Writer> writer_;  // Tasks on the writer's strand hold it weakly.
 
   Mutex creating_mutex_;
-  Condition created_;
+  ConditionVariable created_;
   std::set<StorageId> creating_ QUORATE_GUARDED_BY(creating_mutex_);
 };
 

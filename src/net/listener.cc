@@ -107,7 +107,7 @@ class Listener::Impl : public std::enable_shared_from_this<Listener::Impl> {
   std::vector<env::Thread> threads_;
 
   mutable Mutex mutex_;  // Guards the members below.
-  Condition changed_;
+  ConditionVariable changed_;
   std::unordered_map<std::uint64_t, std::shared_ptr<Connection>> served_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::uint64_t, std::shared_ptr<Connection>> refused_ QUORATE_GUARDED_BY(mutex_);
   std::uint64_t next_id_ QUORATE_GUARDED_BY(mutex_) = 1;

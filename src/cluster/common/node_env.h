@@ -107,7 +107,7 @@ class PartitionCount {
   }
 
   Mutex mutex_;
-  quorate::Condition changed_;
+  ConditionVariable changed_;
   int present_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 

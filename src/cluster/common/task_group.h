@@ -48,7 +48,7 @@ class TaskGroup {
   }
 
   Mutex mutex_;
-  quorate::Condition changed_;
+  ConditionVariable changed_;
   int tickets_ QUORATE_GUARDED_BY(mutex_) = 0;
 };
 

@@ -414,7 +414,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::chrono::nanoseconds packs_dropped_{0};
 
   Mutex fetching_mutex_;  // Guards the members below.
-  quorate::Condition fetched_;
+  ConditionVariable fetched_;
   // The packs that threads are copying from other nodes.
   std::set<Sha256Digest> fetching_ QUORATE_GUARDED_BY(fetching_mutex_);
 

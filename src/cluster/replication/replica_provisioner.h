@@ -133,7 +133,7 @@ class ReplicaProvisioner {
   std::atomic<bool> stopping_{false};
 
   mutable Mutex mutex_;  // Guards the members below.
-  quorate::Condition ended_;
+  ConditionVariable ended_;
   // The requests for votes that have arrived before their replica was created. When the queue is
   // full, the oldest are dropped.
   std::deque<raft::Message> held_ QUORATE_GUARDED_BY(mutex_);

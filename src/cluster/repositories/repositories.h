@@ -310,7 +310,7 @@ class Repositories {
   ChangeJournal closed_as_leader_;
 
   mutable Mutex mutex_;  // Guards the members below. It is locked before the catalog's mutex.
-  quorate::Condition idle_;
+  ConditionVariable idle_;
   Slots slots_ QUORATE_GUARDED_BY(mutex_);
   // The slots of creations that have no catalog record yet. Until a creation has a partition id,
   // its slot has a placeholder id that no partition gets.

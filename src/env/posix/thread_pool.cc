@@ -65,7 +65,7 @@ class ThreadPool::Queue {
     std::chrono::steady_clock::time_point posted;
   };
   struct Worker {
-    Condition wake;
+    ConditionVariable wake;
     bool alive = false;
     Thread thread;
   };
@@ -152,7 +152,7 @@ class ThreadPool::Queue {
 
   const ThreadPoolOptions options_;
   Mutex mutex_;
-  Condition ended_;
+  ConditionVariable ended_;
   std::deque<Queued> tasks_ QUORATE_GUARDED_BY(mutex_);
   std::vector<Worker> workers_ QUORATE_GUARDED_BY(mutex_);
   // The lowest worker is last and is called first, so that a light load lets the others expire.

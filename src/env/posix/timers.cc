@@ -90,7 +90,7 @@ class PosixTimers::Wheel {
   }
 
   Mutex mutex_;  // Taken before a strand's own; nothing is taken before it.
-  Condition changed_;
+  ConditionVariable changed_;
   std::map<Key, Due> pending_ QUORATE_GUARDED_BY(mutex_);
   std::uint64_t made_ QUORATE_GUARDED_BY(mutex_) = 0;
   bool stopping_ QUORATE_GUARDED_BY(mutex_) = false;

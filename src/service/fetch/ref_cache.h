@@ -71,7 +71,7 @@ class RefCache {
   env::Counter& misses_;
 
   mutable Mutex mutex_;  // Guards the members below.
-  Condition rendered_;
+  ConditionVariable rendered_;
   Entries entries_ QUORATE_GUARDED_BY(mutex_);
   std::unordered_map<std::string, Entries::iterator> by_key_ QUORATE_GUARDED_BY(mutex_);
   std::unordered_set<std::string> rendering_ QUORATE_GUARDED_BY(mutex_);  // Key and last change.

@@ -95,7 +95,7 @@ class ViewCache {
   env::Counter& misses_;
 
   Mutex mutex_;  // Guards the members below.
-  Condition rendered_;
+  ConditionVariable rendered_;
   Entries entries_ QUORATE_GUARDED_BY(mutex_);
   std::map<RepositoryKey, Entries::iterator> by_repository_ QUORATE_GUARDED_BY(mutex_);
   std::set<ViewKey> rendering_ QUORATE_GUARDED_BY(mutex_);

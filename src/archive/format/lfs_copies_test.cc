@@ -227,7 +227,7 @@ TEST_F(LfsArchiveTest, AForkAndABaseAddNoCopy) {
             2U);
 }
 
-TEST_F(LfsArchiveTest, AJointSegmentCopiesNoFileAndKeepsThoseThatWerePruned) {
+TEST_F(LfsArchiveTest, AMergedSegmentCopiesNoFileAndKeepsThoseThatWerePruned) {
   ArchiveAll();
   const auto write =
       [this](const std::function<Status(const RepositoryWriter&, ArchivedState&)>& step) {
@@ -255,7 +255,7 @@ TEST_F(LfsArchiveTest, AJointSegmentCopiesNoFileAndKeepsThoseThatWerePruned) {
   Drop(*repository_, "7");
   write(append);
   write([](const RepositoryWriter& writer, ArchivedState& archived_state) {
-    return writer.Join(archived_state.tip().value());
+    return writer.MergeSegments(archived_state.tip().value());
   });
 
   const SegmentChain chain(ListTimelines(files_, repository_->partition())->at(1));

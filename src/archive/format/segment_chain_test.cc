@@ -33,7 +33,7 @@ TEST(SegmentChainTest, AChainEndsWhereASegmentIsMissing) {
   EXPECT_EQ(SegmentChain({Range(1, 8)}).end(), Lsn{0});
 }
 
-TEST(SegmentChainTest, WhatWasWrittenWhileSegmentsWereJoinedStays) {
+TEST(SegmentChainTest, WhatWasWrittenWhileSegmentsWereMergedStays) {
   SegmentChain chain({Range(0, 8), Range(8, 9)});
   chain.Add(Range(9, 10));
   chain.Add(Range(0, 9));

@@ -376,8 +376,8 @@ Status Archiver::BeginHousekeeping(const Handle& repository,
                                    .stored = stored,
                                    .now_unix_micros = now_unix_micros,
                                    .cancelled = cancelled_.get_token()});
-    const Status done =
-        CatchExceptions([&] { return bases ? writer.WriteBase(last) : writer.Join(last); });
+    const Status done = CatchExceptions(
+        [&] { return bases ? writer.WriteBase(last) : writer.MergeSegments(last); });
     if (done && bases) {
       deps_.logger.Info("base written",
                         {{"repository", repository->name()}, {"entry", last.lsn().value}});

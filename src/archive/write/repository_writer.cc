@@ -21,7 +21,7 @@
 namespace quorate::archive {
 namespace {
 
-constexpr std::size_t kJointChangesMax = 100'000;
+constexpr std::size_t kMergedChangesMax = 100'000;
 
 // Returns whether a reference ends with a value whose objects are gone.
 bool EndsLacking(const Segment& segment) {
@@ -114,7 +114,7 @@ Result<RepositoryWriter::Draft> RepositoryWriter::ReadDraft(Segment segment,
   return Draft{.segment = std::move(segment), .all = !more};
 }
 
-Status RepositoryWriter::Join(const Tip& tip) const {
+Status RepositoryWriter::MergeSegments(const Tip& tip) const {
   const SegmentChain chain =
       QUORATE_TRY(ListChain(deps_.files, partition_, Storage::Sizes::kWanted));
   const std::optional<std::size_t> begin = chain.BeginOfMerge();
@@ -135,7 +135,7 @@ Status RepositoryWriter::Join(const Tip& tip) const {
     segment.needs = std::move(stored.segment.needs);
     segment.shared = std::move(stored.segment.shared);
   }
-  Draft draft = QUORATE_TRY(ReadDraft(std::move(segment), kJointChangesMax));
+  Draft draft = QUORATE_TRY(ReadDraft(std::move(segment), kMergedChangesMax));
   // A reader continues only where a segment begins.
   std::vector<txn::CommittedChange>& changes = draft.segment.changes;
   const auto ends_at = [](const SegmentName& name) { return name.range.last; };

@@ -52,7 +52,7 @@ class RepositoryWriter {
   // REQUIRES for the next two methods: `tip` ends with the last change of the snapshot.
 
   // Merges the last segments into a new one, if the chain is long.
-  Status Join(const Tip& tip) const;
+  Status MergeSegments(const Tip& tip) const;
   // Writes the present state, which needs no earlier file of this repository.
   Status WriteBase(const Tip& tip) const;
 

@@ -327,8 +327,9 @@ void ClusterServices::AddTasks() {
   placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
   placing_.Add("forget_deleted_groups", {1min}, [this] { placement_.ForgetExpired(); });
   waking_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
-  arriving_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] { readiness_.Poll(); });
-  arriving_.Add("take_over", {500ms}, [this] { return takeover_.Poll(readiness_.is_complete()); });
+  catching_up_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] { readiness_.Poll(); });
+  catching_up_.Add("take_over", {500ms},
+                   [this] { return takeover_.Poll(readiness_.is_complete()); });
   evicting_.Add("close_surplus", {500ms}, [this] { hibernation_.Evict(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });

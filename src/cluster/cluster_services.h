@@ -220,10 +220,10 @@ class ClusterServices {
   PeriodicTasks repairing_{base_.env.TasksOn(base_.env.remote)};
   PeriodicTasks discarding_{base_.env.TasksOn(base_.env.remote)};  // These tasks may take hours.
   PeriodicTasks maintaining_{base_.env.TasksOn(base_.env.remote)};
-  PeriodicTasks arriving_{base_.env.TasksOn(base_.env.remote)};
+  PeriodicTasks catching_up_{base_.env.TasksOn(base_.env.remote)};
   const std::array<PeriodicTasks*, 10> all_tasks_ = {
-      &watching_,  &polling_,    &placing_,     &evicting_, &announcing_,
-      &repairing_, &discarding_, &maintaining_, &arriving_, &waking_};
+      &watching_,  &polling_,    &placing_,     &evicting_,    &announcing_,
+      &repairing_, &discarding_, &maintaining_, &catching_up_, &waking_};
 };
 
 }  // namespace quorate::cluster

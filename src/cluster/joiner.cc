@@ -249,7 +249,7 @@ bool Joiner::Rejoins() const {
 
 // An old copy of the data is set aside only now: if most nodes had one, `quorate recover` would need it.
 Status Joiner::NoteJoined(const NodeIdentity& identity) {
-  QUORATE_TRY(deps_.records.SaveArriving(identity));
+  QUORATE_TRY(deps_.records.SaveCatchingUp(identity));
   if (!Rejoins()) {
     return deps_.records.SaveIdentity(identity);
   }

@@ -17,7 +17,7 @@ namespace quorate::cluster {
 inline constexpr char kLocalRecordVersion = 1;
 
 enum class LocalKind : char {
-  kArriving = 'A',
+  kCatchingUp = 'A',
   kBegin = 'B',
   kChosenIncarnation = 'C',
   kSetAside = 'D',

@@ -369,20 +369,20 @@ Status LocalRecords::DropSetAside(StorageId storage_id) {
   return Ok();
 }
 
-Result<bool> LocalRecords::IsArriving() const {
-  return identity_ && QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kArriving))) ==
+Result<bool> LocalRecords::IsCatchingUp() const {
+  return identity_ && QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kCatchingUp))) ==
                           EncodeNodeIdentity(*identity_);
 }
 
-Status LocalRecords::SaveArriving(const NodeIdentity& identity) {
+Status LocalRecords::SaveCatchingUp(const NodeIdentity& identity) {
   kv::WriteBatch batch;
-  batch.Put(Family::kState, LocalKey(LocalKind::kArriving), EncodeNodeIdentity(identity));
+  batch.Put(Family::kState, LocalKey(LocalKind::kCatchingUp), EncodeNodeIdentity(identity));
   return store_.Write(std::move(batch), {.sync = false});
 }
 
-Status LocalRecords::ForgetArriving() {
+Status LocalRecords::ForgetCatchingUp() {
   kv::WriteBatch batch;
-  batch.Delete(Family::kState, LocalKey(LocalKind::kArriving));
+  batch.Delete(Family::kState, LocalKey(LocalKind::kCatchingUp));
   return store_.Write(std::move(batch), {.sync = false});
 }
 

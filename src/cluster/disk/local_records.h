@@ -144,9 +144,9 @@ class LocalRecords {
 
   // These three functions read, write and remove the record that this node has not caught up since
   // it joined (readiness/readiness.h). The write is not synced, so make it before SaveIdentity().
-  Result<bool> IsArriving() const;
-  Status SaveArriving(const NodeIdentity& identity);
-  Status ForgetArriving();
+  Result<bool> IsCatchingUp() const;
+  Status SaveCatchingUp(const NodeIdentity& identity);
+  Status ForgetCatchingUp();
 
   // Returns whether the voters have fenced this node (liveness/rollback_fencing.h). A recovery ends
   // the fencing.

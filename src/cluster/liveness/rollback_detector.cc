@@ -52,7 +52,7 @@ RollbackDetector::Verdict RollbackDetector::Answered(NodeId node,
     listener.accepted = false;
     listener.is_weighing = true;
     if (!listener.disputed) {
-      objecting_.insert(node);
+      undisputed_.insert(node);
     }
     return forgotten_ ? Verdict::kNothingNew : Verdict::kForgotten;
   }
@@ -74,7 +74,7 @@ std::vector<NodeId> RollbackDetector::ListAccepting() const {
 
 std::vector<NodeId> RollbackDetector::Dispute(NodeId node) {
   const MutexLock lock(mutex_);
-  objecting_.erase(node);
+  undisputed_.erase(node);
   listeners_[node].disputed = true;
   return ListAccepting();
 }
@@ -94,7 +94,7 @@ void RollbackDetector::Reconnected(NodeId node) {
 bool RollbackDetector::IsAcceptedBy(NodeId node) const {
   const MutexLock lock(mutex_);
   const auto listener = listeners_.find(node);
-  return !forgotten_ && objecting_.empty() && listener != listeners_.end() &&
+  return !forgotten_ && undisputed_.empty() && listener != listeners_.end() &&
          listener->second.accepted;
 }
 

@@ -129,7 +129,7 @@ class RollbackDetector {
   mutable Mutex mutex_;  // The mutex guards the members below.
   std::map<NodeId, Listener> listeners_ QUORATE_GUARDED_BY(mutex_);
   // The nodes whose rollback reports are not disputed yet.
-  std::set<NodeId> objecting_ QUORATE_GUARDED_BY(mutex_);
+  std::set<NodeId> undisputed_ QUORATE_GUARDED_BY(mutex_);
   LocalRecords::Heard heard_ QUORATE_GUARDED_BY(mutex_);
   // The newest process of each node that this node has accepted.
   std::map<NodeId, Run> runs_ QUORATE_GUARDED_BY(mutex_);

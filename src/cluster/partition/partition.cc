@@ -411,7 +411,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
   const objects::RepackReport report =
       QUORATE_TRY(RepackWithinSpace(*objects_, std::move(request), options_, stores_->reserve));
   if (report.packs_repacked > 0) {
-    RecordJoined();
+    RecordRepacked();
   }
   // A measurement during the repack may have counted packs twice.
   const bool counted_meanwhile = !was_counted && HasUsageCounter();

@@ -36,7 +36,7 @@ void Partition::RecordTime(const char* file) {
   static_cast<void>(env_.files.WriteFile(options_.root + file, now));
 }
 
-void Partition::RecordJoined() {
+void Partition::RecordRepacked() {
   RecordTime(kRepackedFile);
 }
 

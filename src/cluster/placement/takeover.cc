@@ -72,7 +72,7 @@ Status Takeover::FollowName() {
     name_ = QUORATE_TRY(NameRecord::Load(deps_.store, self));
   }
   // A member without a record has founded the cluster, or has joined with release 0.4.0 or before.
-  const bool has_joined = !name_ && QUORATE_TRY(deps_.records.IsArriving());
+  const bool has_joined = !name_ && QUORATE_TRY(deps_.records.IsCatchingUp());
   const auto may_take_over = [&](NodeId node) {
     return has_joined || QUORATE_INJECTED(injected_bugs, take_over_any) ||
            (name_ && name_->address == deps_.address &&

@@ -90,7 +90,7 @@ Status Readiness::Advance() {
   if (pending_.empty() && has_taken_all_) {
     if (self.is_new) {
       // If the record stays, the next start only waits for more.
-      static_cast<void>(deps_.records.ForgetArriving());
+      static_cast<void>(deps_.records.ForgetCatchingUp());
     }
     return Ok();
   }
@@ -113,7 +113,7 @@ Result<std::vector<NodeId>> Readiness::FindWitnesses() const {
 
 Result<StartedNode> Readiness::DescribeSelf(const std::vector<NodeId>& witnesses) const {
   using State = NodeRecord::State;
-  const bool is_new = QUORATE_TRY(deps_.records.IsArriving());
+  const bool is_new = QUORATE_TRY(deps_.records.IsCatchingUp());
   StartedNode self{.self = deps_.self, .is_new = is_new, .replicas = deps_.nodes.replicas()};
   for (const auto& [former, record] : deps_.takeover.ListFormerIds()) {
     if (record.state != State::kReplaced && record.state != State::kRemoved &&

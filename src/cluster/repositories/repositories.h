@@ -265,7 +265,7 @@ class Repositories {
   bool ReachesMost(const std::vector<ReplicaId>& members) const;
   void ChooseAgain(const std::string& name, CatalogRecord record, NameRules rules);
   void AddRecord(const std::string& name, CatalogRecord record, NameRules rules);
-  PartitionId NumberSlot(const std::string& name, const Result<PartitionId>& id);
+  PartitionId SetSlotId(const std::string& name, const Result<PartitionId>& id);
   void EndAdding(const std::string& name);
   void ContinueCreating(std::string name, const CatalogRecord& record, Creation creation);
   Status BootstrapFirst(const CatalogRecord& record);

@@ -174,7 +174,7 @@ bool Repositories::ReachesMost(const std::vector<ReplicaId>& members) const {
 void Repositories::ChooseAgain(const std::string& name, CatalogRecord record, NameRules rules) {
   catalog_.Confirm([this, name, record = std::move(record), rules](Status current) mutable {
     if (!current) {
-      const PartitionId placeholder = NumberSlot(name, current.error());
+      const PartitionId placeholder = SetSlotId(name, current.error());
       EndAdding(name);
       Settle(placeholder, std::move(current).error());
       return;
@@ -189,7 +189,7 @@ void Repositories::ChooseAgain(const std::string& name, CatalogRecord record, Na
 void Repositories::AddRecord(const std::string& name, CatalogRecord record, NameRules rules) {
   catalog_.TakeId([this, name, record = std::move(record),
                    rules](const Result<PartitionId>& id) mutable {
-    record.partition = NumberSlot(name, id);
+    record.partition = SetSlotId(name, id);
     auto proceed = [this, name, record](Status added) {
       EndAdding(name);
       if (!added) {
@@ -212,15 +212,15 @@ void Repositories::AddRecord(const std::string& name, CatalogRecord record, Name
 }
 
 // Returns the partition id that the slot has afterwards.
-PartitionId Repositories::NumberSlot(const std::string& name, const Result<PartitionId>& id) {
+PartitionId Repositories::SetSlotId(const std::string& name, const Result<PartitionId>& id) {
   const MutexLock lock(mutex_);
-  PartitionId& number = adding_.at(name);
+  PartitionId& slot_id = adding_.at(name);
   if (id) {
-    auto slot = slots_.extract(number);
-    number = slot.key() = *id;
+    auto slot = slots_.extract(slot_id);
+    slot_id = slot.key() = *id;
     slots_.insert(std::move(slot));
   }
-  return number;
+  return slot_id;
 }
 
 void Repositories::EndAdding(const std::string& name) {

@@ -144,7 +144,7 @@ std::string FindDifference(RunState& place, SimulatedRepository& repository) {
   SimulatedClient client(place, 0);
   std::map<std::string, std::string> readers;  // By what they read.
   std::size_t replicas = 0;
-  std::string trouble;
+  std::string problem;
   for (const auto& node : place.all_nodes()) {
     const std::shared_ptr<NodeLife> life = node->life();
     const Result<std::string> all = client.ReadAll(*life, repository);
@@ -152,7 +152,7 @@ std::string FindDifference(RunState& place, SimulatedRepository& repository) {
       readers.emplace(*all, node->name());
       replicas += life->node().membership().is_read_replica() ? 0 : 1;
     } else {
-      trouble = node->name() + ": " + all.error().ToString();
+      problem = node->name() + ": " + all.error().ToString();
     }
   }
   if (readers.size() > 1) {
@@ -161,13 +161,13 @@ std::string FindDifference(RunState& place, SimulatedRepository& repository) {
                        readers.rbegin()->first);
   }
   return replicas < std::min(ReplicasOf(place), place.nodes().size())
-             ? fmt::format("{} has {} replicas; {}", repository.name, replicas, trouble)
+             ? fmt::format("{} has {} replicas; {}", repository.name, replicas, problem)
              : std::string();
 }
 
 std::string FindNoReader(RunState& place, SimulatedRepository& repository) {
   SimulatedClient client(place, 0);
-  std::string trouble;
+  std::string problem;
   for (const auto& node : place.nodes()) {
     if (node->life() == nullptr) {
       continue;
@@ -176,9 +176,9 @@ std::string FindNoReader(RunState& place, SimulatedRepository& repository) {
     if (all) {
       return {};
     }
-    trouble = node->name() + ": " + all.error().ToString();
+    problem = node->name() + ": " + all.error().ToString();
   }
-  return repository.name + " cannot be read: " + trouble;
+  return repository.name + " cannot be read: " + problem;
 }
 
 std::string FindKept(RunState& place) {

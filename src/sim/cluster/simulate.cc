@@ -407,7 +407,7 @@ SimulationRun::Progress SimulationRun::MeasureProgress() {
           .restarts = restarts_};
 }
 
-void SimulationRun::Eventually(const std::function<std::string()>& find_trouble) {
+void SimulationRun::Eventually(const std::function<std::string()>& find_problem) {
   const auto begun = std::chrono::steady_clock::now();
   std::string told;
   Progress progress{.restarts = restarts_};
@@ -415,18 +415,18 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble)
   milliseconds advanced(0);
   Tend();
   while (!place_.failure()) {
-    const std::string trouble = IsRestartDue() ? "a node restarts" : find_trouble();
-    if (trouble.empty()) {
+    const std::string problem = IsRestartDue() ? "a node restarts" : find_problem();
+    if (problem.empty()) {
       return;
     }
-    if (trouble != told) {
-      Tell("not yet: " + trouble);
-      told = trouble;
+    if (problem != told) {
+      Tell("not yet: " + problem);
+      told = problem;
     }
     const auto waited =
         std::chrono::duration_cast<milliseconds>(std::chrono::steady_clock::now() - begun);
     Idle(std::clamp(waited / 4, milliseconds(100), milliseconds(500)));
-    Tend();  // Before the verdict, because `find_trouble` may have waited for a restart.
+    Tend();  // Before the verdict, because `find_problem` may have waited for a restart.
     if (waited - measured < kProgressPeriod) {
       continue;
     }
@@ -436,7 +436,7 @@ void SimulationRun::Eventually(const std::function<std::string()>& find_trouble)
       ++advances_;
     }
     if (waited - advanced >= kTimeout || waited > kTimeoutMax) {
-      place_.Fail("the cluster does not come to rest: " + trouble);
+      place_.Fail("the cluster does not come to rest: " + problem);
     }
     if (waited > kTimeout) {
       rest_ = kRest;  // Busy clients write faster than a slowed copy reads.

@@ -92,8 +92,8 @@ class SimulationRun {
     friend bool operator==(const Progress&, const Progress&) = default;
   };
   Progress MeasureProgress();
-  // Waits until `find_trouble` returns nothing. Fails the run after 90 seconds without progress.
-  void Eventually(const std::function<std::string()>& find_trouble);
+  // Waits until `find_problem` returns nothing. Fails the run after 90 seconds without progress.
+  void Eventually(const std::function<std::string()>& find_problem);
   void CheckEnd();
 
   // events.cc

@@ -53,11 +53,11 @@ function someOf(items, most) {
   ];
 }
 
-// `trouble` is a text from the server.
-function card({name, state, controls, trouble, details}) {
+// `warning` is a text from the server.
+function card({name, state, controls, warning, details}) {
   return box(
       [element('h3', {}, name), state, div('controls', controls)],
-      trouble && element('p', {class: 'notice warning'}, serverText(trouble)),
+      warning && element('p', {class: 'notice warning'}, serverText(warning)),
       div('card-facts', facts(details)));
 }
 

@@ -60,7 +60,7 @@ function mirrorCard(mirror) {
     name,
     state: [mirrorStateBadge(mirror), mirror.running && span('badge', 'running')],
     controls: mirrorControls(mirror),
-    trouble: [mirror.reason, mirror.warning].filter(Boolean).join('\n') || null,
+    warning: [mirror.reason, mirror.warning].filter(Boolean).join('\n') || null,
     details: {
       [mirror.direction === 'pull' ? 'Pulls from' : 'Pushes to']: code(mirror.url),
       'References': code(mirror.refs.join(', ')),

@@ -69,7 +69,7 @@ function webhookCard(name, caller, hook) {
         waiting > 0           ? span('badge', 'sending') :
                                 span('badge good', 'up to date'),
     controls: managesWebhook(caller, hook) && webhookControls(name, hook),
-    trouble: hook.deleted_owner ? `Its owner ${hook.deleted_owner} was deleted.` :
+    warning: hook.deleted_owner ? `Its owner ${hook.deleted_owner} was deleted.` :
                                   hook.reason && `Last failure: ${hook.reason}`,
     details: {
       'URL': isScript(hook) ? 'none: this is a script on the server' :

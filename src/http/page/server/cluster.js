@@ -59,10 +59,10 @@ function healthVerdict(cluster) {
   ];
 }
 
-function partitionsInTrouble({partitions, health}) {
-  const troubles = new Map(health.partitions.map(({id, trouble}) => [id, trouble]));
-  const found = partitions.filter(({id}) => troubles.has(id));
-  const row = (one) => [partitionName(one), one.id, troubles.get(one.id), one.voters.join(', ')];
+function unhealthyPartitions({partitions, health}) {
+  const reasons = new Map(health.partitions.map(({id, trouble}) => [id, trouble]));
+  const found = partitions.filter(({id}) => reasons.has(id));
+  const row = (one) => [partitionName(one), one.id, reasons.get(one.id), one.voters.join(', ')];
   return found.length > 0 &&
       [heading('In trouble'), shortTable(['Repository', 'Partition', 'Trouble', 'Voters'], found, row)];
 }
@@ -168,7 +168,7 @@ class ClusterParts {
     const contents = [
       [heading('Nodes'), nodeTable(cluster)],
       transferTable(transfers),
-      [heading('Repositories'), repositoryFigures(cluster), partitionsInTrouble(cluster)],
+      [heading('Repositories'), repositoryFigures(cluster), unhealthyPartitions(cluster)],
       mirrorsOutOfDate(this.#mirrors),
       [heading('Backup'), backupFacts(cluster.archive)],
     ];

@@ -32,11 +32,4 @@ std::string Base64Encode(std::string_view bytes);
 // bytes of input.
 std::string Printable(std::string_view bytes, std::size_t size_max = 200);
 
-inline std::span<const std::byte> AsBytes(std::string_view text) {
-  return std::as_bytes(std::span(text.data(), text.size()));
-}
-inline std::string_view AsText(std::span<const std::byte> bytes) {
-  return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
-}
-
 }  // namespace quorate

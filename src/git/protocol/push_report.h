@@ -20,21 +20,16 @@ inline constexpr std::string_view kDeletingHiddenRef = "deny deleting a hidden r
 inline constexpr std::string_view kFunnyRefName = "funny refname";
 inline constexpr std::string_view kNonFastForward = "non-fast-forward";
 inline constexpr std::string_view kFailedToUpdateRef = "failed to update ref";
-inline constexpr std::string_view kFailedToDelete = "failed to delete";
-inline constexpr std::string_view kFailedToLock = "failed to lock";
 inline constexpr std::string_view kReferenceAlreadyExists = "reference already exists";
 inline constexpr std::string_view kPreReceiveHookDeclined = "pre-receive hook declined";
 inline constexpr std::string_view kHookDeclined = "hook declined";
 inline constexpr std::string_view kMissingNecessaryObjects = "missing necessary objects";
-inline constexpr std::string_view kBadPack = "bad pack";
 inline constexpr std::string_view kShallowUpdateNotAllowed = "shallow update not allowed";
 inline constexpr std::string_view kDeletionProhibited = "deletion prohibited";
 inline constexpr std::string_view kDeletionOfCurrentBranchProhibited =
     "deletion of the current branch prohibited";
-inline constexpr std::string_view kFetchFirst = "fetch first";
 inline constexpr std::string_view kUnpackerError = "unpacker error";
 inline constexpr std::string_view kMultipleUpdates = "multiple updates for ref not allowed";
-inline constexpr std::string_view kInvalidNewValue = "bad new value";
 }  // namespace reason
 
 struct CommandReport {

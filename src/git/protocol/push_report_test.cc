@@ -16,7 +16,7 @@ ObjectId Id(char digit) {
 PushReport SampleReport() {
   PushReport report;
   report.commands.push_back({.ref = "refs/heads/main"});
-  report.commands.push_back({.ref = "refs/heads/old", .refusal = std::string(reason::kFetchFirst)});
+  report.commands.push_back({.ref = "refs/heads/old", .refusal = "fetch first"});
   report.commands.push_back({.ref = "refs/for/main",
                              .actual_ref = "refs/changes/1",
                              .actual_old_id = Id('1'),

@@ -127,9 +127,6 @@ Result<Ready> ToReady(const qr_ready_view& view) {
   if (view.has_hs != 0) {
     ready.hard_state = HardState{Term{view.hs.term}, ReplicaId{view.hs.vote}, Lsn{view.hs.commit}};
   }
-  if (view.has_ss != 0) {
-    ready.soft_state = SoftState{static_cast<Role>(view.role), ReplicaId{view.leader}};
-  }
   if (view.has_snapshot != 0) {
     ready.checkpoint = QUORATE_TRY(Checkpoint::Decode(ToView(view.snapshot)));
   }
@@ -170,20 +167,6 @@ Result<ConfState> DecodeSorted(std::string_view bytes) {
 
 void internal::ReadyBufferFree::operator()(void* buffer) const {
   qr_ready_free(static_cast<qr_ready_buf*>(buffer));
-}
-
-std::string_view RoleName(Role role) {
-  switch (role) {
-    case Role::kFollower:
-      return "follower";
-    case Role::kCandidate:
-      return "candidate";
-    case Role::kLeader:
-      return "leader";
-    case Role::kPreCandidate:
-      return "pre-candidate";
-  }
-  return "?";
 }
 
 // The engine holds pointers to this object, so it must not move.
@@ -392,13 +375,11 @@ NodeStatus RawNode::status() const {
           .applied = Lsn{status.applied},
           .persisted = Lsn{status.persisted},
           .last = Lsn{status.last_index},
-          .pending_conf_lsn = Lsn{status.pending_conf_index},
           .uncommitted_bytes = status.uncommitted_size,
           .pending_reads = status.pending_reads,
           .promotable = status.promotable != 0,
           .joint = status.joint != 0,
-          .election_elapsed_ticks = status.election_elapsed,
-          .election_timeout_ticks = status.randomized_timeout};
+          .election_elapsed_ticks = status.election_elapsed};
 }
 
 Result<std::vector<PeerProgress>> RawNode::Progress() {

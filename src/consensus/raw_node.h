@@ -42,7 +42,6 @@
 namespace quorate::consensus {
 
 enum class Role : std::uint8_t { kFollower = 0, kCandidate = 1, kLeader = 2, kPreCandidate = 3 };
-std::string_view RoleName(Role role);
 
 enum class LogLevel : std::uint8_t { kCritical = 1, kError, kWarning, kInfo, kDebug, kTrace };
 using LogSink = absl::AnyInvocable<void(LogLevel, std::string_view)>;
@@ -84,18 +83,12 @@ struct RawNodeOptions {
   UnsafeOptions testing{};
 };
 
-struct SoftState {
-  Role role = Role::kFollower;
-  ReplicaId leader;  // 0 is none.
-};
-
 // What the host must do next. A Ready owns its data: the views are valid as long as it exists, on
 // any thread, even after the RawNode is destroyed.
 struct Ready {
   std::uint64_t number = 0;  // For OnPersist().
   bool must_sync = false;    // False: the write may be lost, but it must stay in order.
   std::optional<HardState> hard_state;
-  std::optional<SoftState> soft_state;    // Role or leader changed.
   std::optional<Checkpoint> checkpoint;   // Install before `entries`: replaces log and state.
   std::vector<EntryView> entries;         // Append, truncating at the first one's LSN.
   std::vector<EntryView> committed;       // Apply, in order. These entries are already synced here.
@@ -117,13 +110,11 @@ struct NodeStatus {
   Lsn applied;
   Lsn persisted;
   Lsn last;
-  Lsn pending_conf_lsn;
   std::uint64_t uncommitted_bytes = 0;
   std::uint64_t pending_reads = 0;
   bool promotable = false;  // A voter that may campaign.
   bool joint = false;
   std::uint32_t election_elapsed_ticks = 0;
-  std::uint32_t election_timeout_ticks = 0;
 };
 
 enum class ProgressState : std::uint8_t { kProbe = 0, kReplicate = 1, kSnapshot = 2 };

@@ -129,12 +129,6 @@ std::string RecordKey(StorageId storage_id, RecordKind kind) {
   return key;
 }
 
-std::string RecordKeyEnd(StorageId storage_id) {
-  std::string key;
-  AppendBigEndian64(key, storage_id.value + 1);
-  return key;
-}
-
 Result<ParsedRecordKey> ParseRecordKey(std::string_view key) {
   if (key.size() != kRecordKeyBytes) {
     return Damaged(key, "not the key of a Raft record");

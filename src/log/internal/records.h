@@ -38,7 +38,6 @@ enum class RecordKind : char {
 };
 
 std::string RecordKey(StorageId storage_id, RecordKind kind);
-std::string RecordKeyEnd(StorageId storage_id);
 
 struct ParsedRecordKey {
   StorageId storage_id;

@@ -50,8 +50,8 @@ TEST(RecordsTest, UnknownVersionAndMisplacedRecordAreNamed) {
 TEST(RecordsTest, KeysSortByPartitionThenLsn) {
   EXPECT_LT(EntryKey(kOwner, Lsn{255}), EntryKey(kOwner, Lsn{256}));
   EXPECT_LT(EntryKey(kOwner, Lsn{~0ULL}), EntryKeyEnd(kOwner));
-  EXPECT_LT(RecordKey(kOwner, RecordKind::kTombstone), RecordKeyEnd(kOwner));
-  EXPECT_LE(RecordKeyEnd(kOwner), RecordKey(kOwner.Next(), RecordKind::kConfState));
+  EXPECT_LT(RecordKey(kOwner, RecordKind::kTombstone),
+            RecordKey(kOwner.Next(), RecordKind::kConfState));
 }
 
 }  // namespace

@@ -4,10 +4,8 @@
 
 #include <algorithm>
 
-#include "access/expiry.h"
 #include "access/mirrors.h"
 #include "access/prefix_rules.h"
-#include "access/tokens.h"
 #include "base/bytes.h"
 
 namespace quorate::access {

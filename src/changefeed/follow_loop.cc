@@ -8,7 +8,6 @@
 #include "base/catch_exceptions.h"
 #include "base/codes.h"
 #include "cluster/common/no_local_replica.h"
-#include "cluster/common/replica_ids.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "env/wait.h"
 #include "txn/blocking.h"

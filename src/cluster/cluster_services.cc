@@ -5,7 +5,6 @@
 #include <string>
 #include <utility>
 
-#include "cluster/clock/clock_watch.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition_calls.h"

@@ -9,7 +9,6 @@
 #include "access/reserved_names.h"
 #include "base/bytes.h"
 #include "cluster/common/replica_ids.h"
-#include "cluster/common/unsafe_options.h"
 #include "cluster/housekeeping/leftover_sweep.h"
 #include "cluster/internal/node_impl.h"
 #include "cluster/recovery/damaged_log.h"

@@ -11,7 +11,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "gitlab/errors.h"
 #include "gitlab/internal/rpc.h"
 
 namespace quorate::gitlab {

@@ -13,7 +13,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "git/object/parsed_object.h"
 #include "query/common/repo.h"
 
 namespace quorate::gitlab {

@@ -5,10 +5,8 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include "access/records.h"
-#include "base/bytes.h"
 #include "gitlab/names.h"
 #include "txn/run_transaction.h"
 

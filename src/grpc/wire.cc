@@ -14,7 +14,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/check.h"
 #include "base/percent.h"
 
 namespace quorate::grpc {

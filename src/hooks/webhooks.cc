@@ -1,7 +1,5 @@
 #include "hooks/webhooks.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <functional>
 

@@ -1,7 +1,6 @@
 #include "http/dispatch.h"
 
 #include <algorithm>
-#include <functional>
 #include <optional>
 #include <utility>
 #include <variant>
@@ -9,7 +8,6 @@
 
 #include "base/catch_exceptions.h"
 #include "base/percent.h"
-#include "cluster/common/no_local_replica.h"
 #include "http/common/forward.h"
 #include "http/common/identity.h"
 #include "http/common/json_request.h"

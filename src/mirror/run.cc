@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "access/prefix_rules.h"
-#include "base/bytes.h"
 #include "base/digest.h"
 #include "cluster/common/replica_holds.h"
 #include "env/wait.h"

@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <string>
-#include <vector>
 
 #include "base/catch_exceptions.h"
 #include "env/wait.h"

@@ -1,7 +1,6 @@
 #include "mirror/schedule.h"
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 #include <utility>
 

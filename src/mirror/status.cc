@@ -1,10 +1,7 @@
 #include "mirror/status.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <chrono>
-#include <utility>
 
 #include "base/bytes.h"
 #include "base/utf8.h"

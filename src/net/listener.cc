@@ -6,12 +6,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include <array>
 #include <boost/asio/local/stream_protocol.hpp>
 #include <boost/asio/strand.hpp>
 #include <iterator>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <type_traits>
 #include <unordered_map>

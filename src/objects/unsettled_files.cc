@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <iterator>
 #include <optional>
-#include <string_view>
 #include <utility>
 
 #include "base/bytes.h"

@@ -6,7 +6,6 @@
 #include <map>
 #include <utility>
 
-#include "base/check.h"
 #include "base/mutex.h"
 #include "env/posix/thread_pool.h"
 #include "env/thread.h"

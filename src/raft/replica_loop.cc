@@ -1,6 +1,5 @@
 // The ready loop of a Replica. The order of its steps is binding; README.md gives the reasons.
 #include <algorithm>
-#include <string>
 #include <utility>
 #include <vector>
 

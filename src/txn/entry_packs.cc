@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <limits>
-#include <string>
 
 #include "base/bytes.h"
 #include "proto/log_entry.pb.h"

@@ -1,7 +1,6 @@
 #include "txn/git_view.h"
 
 #include <map>
-#include <memory>
 #include <optional>
 #include <utility>
 

@@ -1,5 +1,4 @@
 // Transactions that travel between the replicas of a group.
-#include <algorithm>
 #include <utility>
 
 #include "txn/internal/apply/apply_queue.h"

@@ -7,7 +7,6 @@
 #include <string>
 #include <utility>
 
-#include "base/check.h"
 #include "base/fault_point.h"
 #include "base/injected_bug.h"
 #include "txn/internal/apply/applied_position.h"

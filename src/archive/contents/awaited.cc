@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <utility>
 
 #include "archive/contents/archived_state.h"
 #include "archive/contents/positions.h"

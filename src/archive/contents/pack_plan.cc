@@ -1,11 +1,9 @@
 #include "archive/contents/pack_plan.h"
 
-#include <algorithm>
 #include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 
 namespace quorate::archive {
 namespace {

@@ -5,7 +5,6 @@
 
 #include "archive/contents/awaited.h"
 #include "archive/contents/positions.h"
-#include "archive/contents/purge_records.h"
 #include "archive/contents/restore_test_records.h"
 #include "archive/format/server_records.h"
 #include "cluster/meta/catalog_record.h"

@@ -2,10 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <utility>
 
 #include "archive/contents/contents.h"
 #include "archive/contents/positions.h"

@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <optional>
 #include <string_view>
-#include <utility>
 
 #include "archive/format/repository_files.h"
 #include "archive/format/segment_chain.h"

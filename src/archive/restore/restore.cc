@@ -27,7 +27,6 @@
 #include "base/codes.h"
 #include "cluster/partition/partition.h"
 #include "cluster/scrubbing/replica_checks.h"
-#include "env/wall_clock.h"
 #include "git/object/lfs_pointer.h"
 #include "objects/accepted_pack.h"
 #include "txn/blocking.h"

@@ -7,7 +7,6 @@
 #include <array>
 #include <cstddef>
 #include <set>
-#include <string_view>
 #include <utility>
 
 #include "access/records.h"

@@ -11,11 +11,9 @@
 #include "base/catch_exceptions.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/common/replica_holds.h"
-#include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/rpc/wait_until_current.h"
 #include "env/wait.h"
-#include "txn/blocking.h"
 
 namespace quorate::archive {
 namespace {

@@ -12,7 +12,6 @@
 #include "archive/write/expiry.h"
 #include "base/catch_exceptions.h"
 #include "cluster/common/overdue_jobs.h"
-#include "cluster/meta/running_time.h"
 #include "env/wall_clock.h"
 #include "txn/blocking.h"
 

@@ -8,7 +8,6 @@
 #include "archive/write/expiry.h"
 #include "base/bytes.h"
 #include "cluster/meta/running_time.h"
-#include "env/wall_clock.h"
 
 namespace quorate::archive {
 namespace {

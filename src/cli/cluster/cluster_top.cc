@@ -5,7 +5,6 @@
 #include <functional>
 #include <string_view>
 #include <tuple>
-#include <utility>
 #include <vector>
 
 #include "cli/common/answers.h"

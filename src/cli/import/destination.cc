@@ -16,7 +16,6 @@
 #include "base/codes.h"
 #include "cli/common/answers.h"
 #include "cli/common/git_process.h"
-#include "cli/import/address.h"
 #include "cli/import/git_folder.h"
 #include "cli/import/push_messages.h"
 #include "cli/lfs/lfs_commands.h"

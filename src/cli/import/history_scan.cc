@@ -1,13 +1,11 @@
 #include "cli/import/history_scan.h"
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "cli/common/git_process.h"
 #include "cli/import/broken_tips.h"

@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <fstream>
 #include <ios>
-#include <map>
 #include <optional>
 #include <span>
 #include <string>

@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 
 #include <string>
-#include <vector>
 
 #include "cli/import/import_command.h"
 #include "cli/repo/admin_commands.h"

@@ -1,7 +1,6 @@
 #include "cluster/common/periodic_tasks.h"
 
 #include <algorithm>
-#include <cstdint>
 
 #include "base/catch_exceptions.h"
 #include "cluster/common/paused_tasks.h"

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "cluster/disk/local_records.h"
-#include "consensus/entry.h"
 #include "proto/cluster.pb.h"
 
 namespace quorate::cluster {

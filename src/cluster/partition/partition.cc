@@ -3,7 +3,6 @@
 #include <absl/cleanup/cleanup.h>
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <functional>
 #include <utility>

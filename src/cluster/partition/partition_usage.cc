@@ -1,7 +1,6 @@
 // How a partition measures its bytes, and corrects their counter (txn/usage.h).
 #include <optional>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "cluster/partition/partition.h"

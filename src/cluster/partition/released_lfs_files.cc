@@ -6,7 +6,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "cluster/partition/partition.h"
 #include "git/config/lfs_config.h"

@@ -1,6 +1,5 @@
 #include "cluster/placement/balancer.h"
 
-#include <algorithm>
 #include <optional>
 #include <utility>
 

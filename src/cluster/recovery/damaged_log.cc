@@ -3,9 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <utility>
 
-#include "base/ids.h"
 #include "cluster/common/replica_count.h"
 #include "cluster/disk/disk_probes.h"
 #include "cluster/disk/local_records.h"

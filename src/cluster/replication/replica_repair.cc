@@ -1,6 +1,5 @@
 #include "cluster/replication/replica_repair.h"
 
-#include <algorithm>
 #include <chrono>
 #include <utility>
 

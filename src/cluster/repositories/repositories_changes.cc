@@ -1,7 +1,5 @@
 // Creating and deleting repositories, and finishing after a crash what was begun.
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <iterator>
 #include <utility>

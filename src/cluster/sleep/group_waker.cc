@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <memory>
-#include <utility>
 
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"

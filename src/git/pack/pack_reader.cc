@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/check.h"
 #include "git/pack/delta.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/zlib.h"

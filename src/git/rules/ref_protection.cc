@@ -7,7 +7,6 @@
 #include <algorithm>
 #include <charconv>
 #include <optional>
-#include <utility>
 
 #include "base/bytes.h"
 #include "git/config/repository_config.h"

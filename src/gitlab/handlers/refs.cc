@@ -1,9 +1,7 @@
 // The RPCs that list references and branches.
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <array>
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,7 +9,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/bytes.h"
 #include "gitlab/checksum.h"
 #include "gitlab/handlers/messages.h"
 #include "query/history/ref_list.h"

@@ -1,7 +1,6 @@
 // The RPCs about the server.
 #include <sys/statvfs.h>
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>

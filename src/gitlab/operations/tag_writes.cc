@@ -1,9 +1,6 @@
 // The RPCs with which a user creates and deletes a tag.
 #include <fmt/format.h>
 
-#include <algorithm>
-#include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>

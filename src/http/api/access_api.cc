@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "access/access_changes.h"
 #include "access/own_rights.h"

@@ -20,7 +20,6 @@
 #include "base/to_utf8.h"
 #include "http/transport/uri.h"
 #include "net/fiber.h"
-#include "net/hop.h"
 #include "query/files/tree.h"
 #include "query/history/mailmap.h"
 #include "query/history/object_text.h"

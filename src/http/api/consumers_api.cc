@@ -1,7 +1,6 @@
 #include "http/api/consumers_api.h"
 
 #include <functional>
-#include <optional>
 #include <utility>
 #include <vector>
 

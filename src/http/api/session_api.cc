@@ -1,7 +1,6 @@
 #include "http/api/session_api.h"
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "http/common/browser_site.h"

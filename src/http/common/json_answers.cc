@@ -3,13 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/bytes.h"
 #include "base/field_error.h"
 #include "http/common/browser_site.h"
 #include "http/common/error_map.h"
 #include "http/common/text_answers.h"
 #include "http/transport/uri.h"
-#include "txn/changes.h"
 #include "txn/consumer.h"
 
 namespace quorate::http {

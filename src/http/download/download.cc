@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "http/download/download_headers.h"
-#include "net/fiber.h"
 
 namespace quorate::http {
 namespace {

@@ -12,7 +12,6 @@
 #include "http/transport/uri.h"
 #include "service/fetch/fetch_session.h"
 #include "service/fetch/upload_archive.h"
-#include "service/read_repository.h"
 
 namespace quorate::http {
 namespace {

@@ -3,12 +3,10 @@
 #include <fmt/format.h>
 
 #include <cstddef>
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "env/device_error.h"
 #include "http/common/browser_site.h"

@@ -5,8 +5,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/bytes.h"
-
 namespace quorate::log::internal {
 
 namespace {

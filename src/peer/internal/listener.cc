@@ -2,8 +2,6 @@
 
 #include <fmt/format.h>
 
-#include <vector>
-
 #include "base/host_port.h"
 #include "peer/listen.h"
 #include "peer/refusal.h"

@@ -14,7 +14,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "git/object/parsed_object.h"
 #include "query/write/tree_editor.h"
 
 namespace quorate::query {

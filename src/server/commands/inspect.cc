@@ -2,10 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <algorithm>
 #include <map>
 #include <memory>
-#include <vector>
 
 #include "base/bytes.h"
 #include "cli/common/terminal.h"

@@ -7,7 +7,6 @@
 #include <chrono>
 #include <cstdio>
 #include <iostream>
-#include <memory>
 #include <utility>
 
 #include "base/bytes.h"
@@ -20,8 +19,6 @@
 #include "env/posix/file_system.h"
 #include "env/posix/spdlog_logger.h"
 #include "env/wait.h"
-#include "kv/rocksdb_store.h"
-#include "log/log_store.h"
 #include "server/commands/recovery_text.h"
 #include "server/data/private_directory.h"
 #include "server/data/stopped_node.h"

@@ -13,14 +13,12 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "base/host_port.h"
 #include "base/secret_text.h"
 #include "gitlab/names.h"
 #include "gitlab/rails_route.h"
 #include "gitlab/signing/signing_key.h"
-#include "gitlab/token.h"
 #include "server/config/secret_file.h"
 
 namespace quorate::server {

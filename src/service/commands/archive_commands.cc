@@ -6,7 +6,6 @@
 #include "archive/write/expiry.h"
 #include "archive/write/renew.h"
 #include "cluster/common/versions.h"
-#include "env/wall_clock.h"
 
 namespace quorate::service {
 namespace {

@@ -1,6 +1,5 @@
 #include "service/commands/name_preparation.h"
 
-#include "access/access_changes.h"
 #include "access/access_table.h"
 #include "access/reserved_names.h"
 

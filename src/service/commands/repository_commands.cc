@@ -6,7 +6,6 @@
 #include <optional>
 #include <utility>
 
-#include "access/access_changes.h"
 #include "access/mirrors.h"
 #include "base/bytes.h"
 #include "base/field_error.h"

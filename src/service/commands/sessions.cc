@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "access/access_changes.h"
 #include "cluster/common/versions.h"
 #include "oidc/issuer.h"
 #include "oidc/signed_token.h"

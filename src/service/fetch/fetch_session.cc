@@ -21,7 +21,6 @@
 #include "service/fetch/shared_fetch.h"
 #include "service/fetch/upload_pack_process.h"
 #include "service/one_barrier.h"
-#include "service/read_repository.h"
 #include "service/service_child.h"
 
 namespace quorate::service {

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <ranges>
 
-#include "base/check.h"
 #include "net/hop.h"
 
 namespace quorate::service {

@@ -1,7 +1,6 @@
 #include "service/fetch/ref_answers.h"
 
 #include <algorithm>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <utility>

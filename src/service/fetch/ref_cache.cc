@@ -1,7 +1,6 @@
 #include "service/fetch/ref_cache.h"
 
 #include <algorithm>
-#include <utility>
 
 namespace quorate::service {
 

@@ -1,6 +1,5 @@
 #include "service/push/push_session.h"
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>

@@ -1,5 +1,4 @@
 // The attempts of a push, from the check of its pack to its commit.
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <utility>

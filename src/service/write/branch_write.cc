@@ -14,7 +14,6 @@
 
 #include "base/bytes.h"
 #include "base/fault_point.h"
-#include "cluster/common/no_local_replica.h"
 #include "git/protocol/push_report.h"
 #include "git/ref_name.h"
 #include "net/asio.h"
@@ -32,7 +31,6 @@
 #include "service/write/commit_queue_source.h"
 #include "service/write/draft.h"
 #include "service/write/push_draft.h"
-#include "txn/conflict.h"
 
 namespace quorate::service {
 namespace {

@@ -1,6 +1,5 @@
 #include "service/write/commit_queue.h"
 
-#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <memory>

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
-#include <string>
 
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/formats/state_keys.h"

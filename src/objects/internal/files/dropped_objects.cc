@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 #include <mutex>
-#include <vector>
 
 #include "base/bytes.h"
 #include "objects/object_store.h"

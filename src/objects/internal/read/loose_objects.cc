@@ -1,7 +1,6 @@
 #include "objects/internal/read/loose_objects.h"
 
 #include <charconv>
-#include <utility>
 
 #include "git/pack/zlib.h"
 

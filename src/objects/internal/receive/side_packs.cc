@@ -4,7 +4,6 @@
 #include <filesystem>
 #include <set>
 #include <string_view>
-#include <utility>
 
 #include "base/fault_point.h"
 #include "git/pack/pack_format.h"

@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <limits>
-#include <set>
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/check.h"
 #include "base/fault_point.h"
 #include "base/injected_bug.h"
 #include "git/pack/zlib.h"

@@ -5,12 +5,10 @@
 #include "base/fault_point.h"
 #include "env/posix/hard_link.h"
 #include "git/memory_settings.h"
-#include "git/pack/pack_writer.h"
 #include "objects/internal/common/git_step.h"
 #include "objects/internal/common/pack_names.h"
 #include "objects/internal/repack/copying_repack.h"
 #include "objects/internal/repack/pack_layout.h"
-#include "objects/internal/repack/repack_plan.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store/store_context.h"
 

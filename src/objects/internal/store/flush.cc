@@ -6,7 +6,6 @@
 #include <unordered_map>
 
 #include "base/fault_point.h"
-#include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
 #include "objects/internal/common/pack_assembler.h"
 #include "objects/internal/common/pack_names.h"

@@ -2,10 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <optional>
 #include <utility>
 #include <variant>
-#include <vector>
 
 #include "txn/consumer.h"
 #include "txn/internal/formats/entry_codec.h"

@@ -1,7 +1,6 @@
 #include "txn/internal/apply/consumer_gauges.h"
 
 #include <cstdint>
-#include <optional>
 
 #include "txn/consumer.h"
 

@@ -7,7 +7,6 @@
 #include <string_view>
 #include <utility>
 
-#include "git/ref_name.h"
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/verification/window_keys.h"
 

@@ -1,7 +1,6 @@
 #include "txn/internal/verification/window_keys.h"
 
 #include <chrono>
-#include <utility>
 #include <variant>
 
 #include "base/bytes.h"

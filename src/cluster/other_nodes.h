@@ -13,7 +13,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "base/mutex.h"
 #include "cluster/cluster_services.h"

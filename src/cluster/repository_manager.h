@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "base/callback.h"
-#include "cluster/common/descriptions.h"
 #include "cluster/common/repository.h"
 #include "cluster/maintenance.h"
 

@@ -11,7 +11,6 @@
 
 #include "base/ids.h"
 #include "base/mutex.h"
-#include "base/result.h"
 #include "env/random.h"
 #include "objects/quarantine_reader.h"
 #include "service/services.h"

@@ -8,10 +8,8 @@
 
 #include "base/callback.h"
 #include "base/ids.h"
-#include "base/result.h"
 #include "env/clock.h"
 #include "env/metrics.h"
-#include "gitlab/options.h"
 #include "gitlab/rails_route.h"
 #include "http_client/async_client.h"
 #include "service/push/push_gate.h"

@@ -6,7 +6,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/host_port.h"
 #include "env/clock.h"
 #include "grpc/call.h"
 #include "grpc/link.h"

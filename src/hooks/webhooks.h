@@ -9,7 +9,6 @@
 // The stored state has the position within a push, so the next attempt or leader continues at the reference that failed.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>

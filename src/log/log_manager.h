@@ -8,7 +8,6 @@
 // Everything here happens on the partition's strand.
 #pragma once
 
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>

@@ -1,7 +1,6 @@
 // The commands `quorate mirror ...`, without a transport. Each authorizes its caller, and blocks.
 #pragma once
 
-#include <cstdint>
 #include <stop_token>
 #include <string>
 #include <string_view>

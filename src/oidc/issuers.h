@@ -9,7 +9,6 @@
 // Safe from any thread.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>

@@ -11,7 +11,6 @@
 #include "base/result.h"
 #include "env/child.h"
 #include "env/strand.h"
-#include "git/view.h"
 #include "net/asio.h"
 
 namespace quorate::service {

@@ -14,7 +14,6 @@
 #include <functional>
 #include <string>
 
-#include "base/callback.h"
 #include "base/result.h"
 #include "env/strand.h"
 #include "env/wait.h"

@@ -33,7 +33,6 @@
 #include <vector>
 
 #include "base/callback.h"
-#include "base/digest.h"
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"

@@ -2,7 +2,6 @@
 // rights away. Calls block, and may be repeated after an interruption.
 #pragma once
 
-#include <string>
 #include <vector>
 
 #include "archive/contents/contents.h"

@@ -24,7 +24,6 @@
 #include "cluster/common/periodic_tasks.h"
 #include "cluster/metadata.h"
 #include "cluster/repository_manager.h"
-#include "env/wall_clock.h"
 
 namespace quorate::archive {
 

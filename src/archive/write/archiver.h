@@ -23,7 +23,6 @@
 #include <optional>
 #include <stop_token>
 #include <string>
-#include <vector>
 
 #include "archive/contents/archived_state.h"
 #include "archive/contents/identity.h"
@@ -43,7 +42,6 @@
 #include "env/metrics.h"
 #include "env/random.h"
 #include "env/strand.h"
-#include "env/wall_clock.h"
 
 namespace quorate::archive {
 

@@ -19,7 +19,6 @@
 #include <vector>
 
 #include "archive/format/archive_files.h"
-#include "archive/format/server_records.h"
 #include "archive/restore/test_restore.h"
 #include "base/result.h"
 #include "env/clock.h"

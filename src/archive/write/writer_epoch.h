@@ -11,7 +11,6 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
-#include <optional>
 #include <set>
 #include <stop_token>
 #include <utility>
@@ -27,7 +26,6 @@
 #include "cluster/metadata.h"
 #include "env/clock.h"
 #include "env/logger.h"
-#include "env/wall_clock.h"
 
 namespace quorate::archive {
 

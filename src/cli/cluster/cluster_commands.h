@@ -3,7 +3,6 @@
 // Each prints its result on standard output, or returns the error.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <string>
 #include <vector>

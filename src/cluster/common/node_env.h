@@ -5,8 +5,6 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
-#include <mutex>
-#include <string>
 #include <utility>
 
 #include "base/mutex.h"

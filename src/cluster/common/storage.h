@@ -8,7 +8,6 @@
 #include <map>
 #include <optional>
 #include <stop_token>
-#include <string>
 #include <string_view>
 #include <vector>
 

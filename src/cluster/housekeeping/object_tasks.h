@@ -19,7 +19,6 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "cluster/common/node_env.h"
-#include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"
 #include "cluster/rpc/rpc_server.h"

@@ -12,7 +12,6 @@
 #include <vector>
 
 #include "base/check.h"
-#include "base/mutex.h"
 #include "cluster/clock/clock_watch.h"
 #include "cluster/cluster_status.h"
 #include "cluster/common/node_events.h"

@@ -11,7 +11,6 @@
 #include <memory>
 #include <vector>
 
-#include "base/callback.h"
 #include "base/thread_annotations.h"
 #include "cluster/common/node_env.h"
 #include "cluster/disk/unsynced_partitions.h"

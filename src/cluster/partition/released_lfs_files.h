@@ -16,7 +16,6 @@
 #include "objects/drop_plan.h"
 #include "objects/object_store.h"
 #include "txn/lfs_records.h"
-#include "txn/snapshot.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {

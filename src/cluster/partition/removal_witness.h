@@ -12,7 +12,6 @@
 #include <functional>
 
 #include "base/result.h"
-#include "cluster/common/node_env.h"
 #include "cluster/partition/kept_tips.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/rpc/rpc_server.h"

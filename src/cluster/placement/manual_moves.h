@@ -7,7 +7,6 @@
 // Safe from any thread.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <map>
 #include <optional>

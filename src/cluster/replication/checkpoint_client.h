@@ -15,7 +15,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/fields.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/rpc/calls.h"

@@ -17,7 +17,6 @@
 #include "cluster/common/node_env.h"
 #include "cluster/disk/data_directory.h"
 #include "cluster/partition/partition.h"
-#include "consensus/entry.h"
 #include "peer/links.h"
 
 namespace quorate::cluster {

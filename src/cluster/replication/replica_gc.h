@@ -7,7 +7,6 @@
 
 #include <map>
 #include <memory>
-#include <string>
 
 #include "base/mutex.h"
 #include "cluster/common/node_env.h"

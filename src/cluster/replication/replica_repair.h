@@ -11,13 +11,10 @@
 // SetAsideReplicas decides when the damaged data is deleted.
 #pragma once
 
-#include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"

@@ -11,7 +11,6 @@
 #include "cluster/replication/checkpoint_copy.h"
 #include "env/random.h"
 #include "log/log_store.h"
-#include "objects/object_store.h"
 
 namespace quorate::cluster {
 

@@ -2,14 +2,11 @@
 #pragma once
 
 #include <memory>
-#include <optional>
-#include <string>
 #include <utility>
 
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/common/replica_holds.h"
-#include "cluster/meta/catalog.h"
 #include "cluster/repositories/repositories.h"
 #include "env/wait.h"
 

@@ -37,7 +37,6 @@
 #include "cluster/meta/catalog.h"
 #include "cluster/partition/partition.h"
 #include "cluster/partition/partition_registry.h"
-#include "env/strand.h"
 
 namespace quorate::cluster {
 

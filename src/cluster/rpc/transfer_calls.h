@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "base/fields.h"
-#include "base/ids.h"
 #include "cluster/rpc/calls.h"
 #include "objects/object_names.h"
 

@@ -16,7 +16,6 @@
 // Safe from any thread. All calls block, for hours with a very large repository.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <map>
 #include <set>
@@ -31,7 +30,6 @@
 #include "base/result.h"
 #include "cluster/common/node_env.h"
 #include "cluster/common/repository.h"
-#include "cluster/meta/catalog.h"
 #include "cluster/partition/partition_registry.h"
 #include "cluster/repositories/repositories.h"
 #include "cluster/rpc/calls.h"

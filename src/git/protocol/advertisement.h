@@ -6,7 +6,6 @@
 // the others in byte order of their names.
 #pragma once
 
-#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>

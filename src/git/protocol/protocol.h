@@ -2,7 +2,6 @@
 // capabilities, and references as clients see them.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>

@@ -1,7 +1,6 @@
 // How the admin API reads and answers JSON.
 #pragma once
 
-#include <functional>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <string>

@@ -10,7 +10,6 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "git/protocol/push_report.h"
 #include "http/common/frontend.h"
 #include "http/git/git_channel.h"
 #include "service/push/push_session.h"

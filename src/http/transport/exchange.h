@@ -3,7 +3,6 @@
 // It belongs to the connection's strand.
 #pragma once
 
-#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -12,7 +11,6 @@
 #include "http/transport/message_head.h"
 #include "http/transport/request_body.h"
 #include "http/transport/response_writer.h"
-#include "http/transport/transport.h"
 #include "net/client.h"
 #include "net/stream.h"
 

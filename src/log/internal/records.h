@@ -5,7 +5,6 @@
 // know.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <string_view>
 

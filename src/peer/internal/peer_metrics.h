@@ -2,7 +2,6 @@
 #pragma once
 
 #include <array>
-#include <string>
 
 #include "env/metrics.h"
 #include "peer/links.h"

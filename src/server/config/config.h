@@ -11,7 +11,6 @@
 #include <string_view>
 #include <vector>
 
-#include "base/host_port.h"
 #include "base/network_range.h"
 #include "base/result.h"
 #include "git/object/fsck_levels.h"

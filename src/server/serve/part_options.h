@@ -1,7 +1,6 @@
 // The options of the parts of a Server, derived from its configuration.
 #pragma once
 
-#include <chrono>
 #include <functional>
 #include <string>
 

@@ -4,7 +4,6 @@
 // may ask for more in any order, because DeadlockBreaker watches all waits. Safe from any thread. Outlives its grants.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>

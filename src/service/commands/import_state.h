@@ -17,7 +17,6 @@
 #include "service/read_repository.h"
 #include "service/request_context.h"
 #include "service/services.h"
-#include "txn/snapshot.h"
 
 namespace quorate::service {
 

@@ -8,7 +8,6 @@
 #include <optional>
 #include <string>
 
-#include "base/result.h"
 #include "service/admission/admission.h"
 #include "service/channel.h"
 #include "service/push/push.h"

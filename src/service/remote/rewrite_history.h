@@ -4,7 +4,6 @@
 #include <string>
 
 #include "base/result.h"
-#include "git/object/object_id.h"
 #include "service/read/worker.h"
 #include "service/request_context.h"
 

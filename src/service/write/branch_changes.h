@@ -11,7 +11,6 @@
 #include "query/write/file_actions.h"
 #include "query/write/new_objects.h"
 #include "service/request_context.h"
-#include "service/services.h"
 #include "service/write/branch_write.h"
 
 namespace quorate::service {

@@ -12,7 +12,6 @@
 #include "env/file_system.h"
 #include "objects/draft_objects.h"
 #include "objects/object_store.h"
-#include "objects/quarantine_reader.h"
 #include "query/common/repo.h"
 #include "service/import/import_source.h"
 #include "service/read/repository_reader.h"

@@ -1,7 +1,6 @@
 // These functions list and verify the files of a store's packs and indexes.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>

@@ -17,7 +17,6 @@
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
-#include "git/object/object.h"
 #include "git/object/object_id.h"
 #include "git/pack/pack_reader.h"
 #include "objects/internal/read/object_head.h"

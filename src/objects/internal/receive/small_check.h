@@ -1,8 +1,6 @@
 // CheckSmallPack() checks a pack that is small enough to be unpacked in memory.
 #pragma once
 
-#include <functional>
-#include <memory>
 #include <string_view>
 #include <vector>
 

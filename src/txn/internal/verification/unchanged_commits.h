@@ -6,7 +6,6 @@
 // Runs on the partition's strand.
 #pragma once
 
-#include <cstddef>
 #include <deque>
 #include <functional>
 #include <memory>

@@ -35,22 +35,7 @@ void AppendRefusal(std::string& out, const CommandReport& command) {
   AppendPacket(out, "ng " + line + "\n");
 }
 
-void AppendOptions(std::string& out, const CommandReport& command) {
-  if (command.actual_ref) {
-    AppendLine(out, "option refname ", *command.actual_ref);
-  }
-  if (command.actual_old_id) {
-    AppendLine(out, "option old-oid ", command.actual_old_id->ToHex());
-  }
-  if (command.actual_new_id) {
-    AppendLine(out, "option new-oid ", command.actual_new_id->ToHex());
-  }
-  if (command.forced_update) {
-    AppendLine(out, "option forced-update", {});
-  }
-}
-
-std::string RenderLines(bool with_options, const PushReport& report) {
+std::string RenderLines(const PushReport& report) {
   std::string lines;
   lines.reserve(64 + report.commands.size() * 64);
   AppendLine(lines, "unpack ", report.unpack_error.empty() ? "ok" : OneLine(report.unpack_error));
@@ -60,9 +45,6 @@ std::string RenderLines(bool with_options, const PushReport& report) {
       continue;
     }
     AppendLine(lines, "ok ", command.ref);
-    if (with_options) {
-      AppendOptions(lines, command);
-    }
   }
   AppendFlush(lines);
   return lines;
@@ -82,7 +64,7 @@ PushReport RefusalOfAll(const PushRequest& request, std::string_view reason) {
 std::string RenderPushReport(const PushCapabilities& capabilities, const PushReport& report) {
   std::string lines;
   if (capabilities.report_status) {
-    lines = RenderLines(capabilities.report_status_v2, report);
+    lines = RenderLines(report);
   }
   if (!capabilities.side_band_64k) {
     return lines;

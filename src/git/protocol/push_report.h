@@ -1,12 +1,10 @@
 // The answer to a push: report-status and report-status-v2, wrapped in side band 1 if there is one.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "git/object/object_id.h"
 #include "git/protocol/push_request.h"
 
 namespace quorate::git {
@@ -35,13 +33,6 @@ inline constexpr std::string_view kMultipleUpdates = "multiple updates for ref n
 struct CommandReport {
   std::string ref{};
   std::string refusal{};  // The reason of a refusal ("ng"). Empty if the command was done ("ok").
-
-  // The result, if it differs from the command. Only clients with report-status-v2 get it, after
-  // "ok".
-  std::optional<std::string> actual_ref{};
-  std::optional<ObjectId> actual_old_id{};
-  std::optional<ObjectId> actual_new_id{};
-  bool forced_update = false;
 };
 
 struct PushReport {

@@ -47,11 +47,6 @@ SegmentChain::SegmentChain(std::vector<SegmentName> segments) {
   }
 }
 
-void SegmentChain::Add(const SegmentName& segment) {
-  chain_.push_back(segment);
-  *this = SegmentChain(std::move(chain_));
-}
-
 std::optional<std::size_t> SegmentChain::BeginOfMerge() const {
   std::optional<std::size_t> begin;
   std::uint64_t sum = 0;

@@ -25,8 +25,6 @@ class SegmentChain {
   // `segments` must belong to one timeline. The chain ends where a segment is missing.
   explicit SegmentChain(std::vector<SegmentName> segments);
 
-  void Add(const SegmentName& segment);
-
   // Returns the LSN of the last change, or 0 if the chain is empty.
   Lsn end() const { return chain_.empty() ? Lsn{} : chain_.back().range.last; }
   std::size_t size() const { return chain_.size(); }

@@ -13,6 +13,12 @@ SegmentName Base(std::uint64_t last) {
   return {.range = {.after = Lsn{}, .last = Lsn{last}}, .kind = SegmentName::Kind::kBase};
 }
 
+void AddSegment(SegmentChain& chain, const SegmentName& segment) {
+  std::vector<SegmentName> segments = chain.segments();
+  segments.push_back(segment);
+  chain = SegmentChain(std::move(segments));
+}
+
 // The ends of the segments, in the order in which a reader tries them.
 std::string Tried(const Routes& routes, std::uint64_t at) {
   std::string text;
@@ -35,8 +41,8 @@ TEST(SegmentChainTest, AChainEndsWhereASegmentIsMissing) {
 
 TEST(SegmentChainTest, WhatWasWrittenWhileSegmentsWereMergedStays) {
   SegmentChain chain({Range(0, 8), Range(8, 9)});
-  chain.Add(Range(9, 10));
-  chain.Add(Range(0, 9));
+  AddSegment(chain, Range(9, 10));
+  AddSegment(chain, Range(0, 9));
   EXPECT_EQ(chain.end(), Lsn{10});
   EXPECT_EQ(chain.size(), 2U);
 }
@@ -55,7 +61,7 @@ TEST(SegmentChainTest, SmallPushesDoNotWriteALargeOneAgain) {
   for (const std::uint64_t large : {0U, 3U}) {
     SegmentChain chain;
     for (std::uint64_t push = 0; push < 70; ++push) {
-      chain.Add(Range(push, push + 1, push == large ? 8 << 20 : 300));
+      AddSegment(chain, Range(push, push + 1, push == large ? 8 << 20 : 300));
     }
     EXPECT_EQ(chain.BeginOfMerge(), large + 1);
   }
@@ -84,13 +90,13 @@ TEST(SegmentChainTest, ManyPushesNeedFewSegments) {
   std::uint64_t written = 0;
   std::size_t longest = 0;
   for (std::uint64_t push = 0; push < kPushes; ++push) {
-    chain.Add(Range(push, push + 1));
+    AddSegment(chain, Range(push, push + 1));
     ++written;
     longest = std::max(longest, chain.size());
     if (const auto begin = chain.BeginOfMerge()) {
       const std::uint64_t after = chain.segments()[*begin].range.after.value;
       written += push + 1 - after;
-      chain.Add(Range(after, push + 1));
+      AddSegment(chain, Range(after, push + 1));
     }
   }
   EXPECT_EQ(chain.end(), Lsn{kPushes});

@@ -10,7 +10,7 @@
 #include <nlohmann/json.hpp>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/common/replica_ids.h"
 #include "cluster/placement/move_plan.h"
 #include "cluster/placement/room_forecast.h"

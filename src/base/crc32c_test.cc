@@ -4,7 +4,7 @@
 
 #include <string>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 
 namespace quorate {
 namespace {

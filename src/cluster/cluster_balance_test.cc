@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/common/no_local_replica.h"
 #include "cluster/testing/cluster_fixture.h"

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/scrubbing/replica_checks.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"

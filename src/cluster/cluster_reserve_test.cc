@@ -12,7 +12,7 @@
 #include <string_view>
 #include <thread>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "cluster/testing/rot.h"
 

@@ -1,7 +1,7 @@
 // Directed probes: whatever goes wrong inside the engine fences one replica and nothing else.
 #include <gtest/gtest.h>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "consensus/testing/probe_net.h"
 
 namespace quorate::consensus::testing {

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/testing/rot.h"
 #include "git/testing/pack_builder.h"
 #include "http/testing/server_world.h"

@@ -7,7 +7,7 @@
 #include <fstream>
 #include <string>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "git/testing/pack_builder.h"
 #include "http/testing/server_world.h"
 

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 #include "env/testing/loggers.h"
 #include "env/testing/temporary_folder.h"

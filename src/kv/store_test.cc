@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/testing/loggers.h"
 #include "env/testing/temporary_folder.h"
 #include "kv/rocksdb_store.h"

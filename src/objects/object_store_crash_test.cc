@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 #include "env/testing/power_cut_files.h"
 #include "git/testing/pack_builder.h"

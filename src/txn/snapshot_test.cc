@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "kv/testing/memory_store.h"
 #include "txn/internal/apply/applied_position.h"
 #include "txn/internal/formats/state_codec.h"

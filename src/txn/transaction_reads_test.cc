@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 #include "txn/internal/formats/state_keys.h"
 #include "txn/testing/test_ids.h"

@@ -8,7 +8,7 @@
 
 #include "archive/format/manifest_times.h"
 #include "archive/format/server_records.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 
 namespace quorate::archive {

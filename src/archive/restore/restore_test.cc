@@ -14,7 +14,7 @@
 #include "archive/testing/archive_fixture.h"
 #include "archive/write/renew.h"
 #include "base/bytes.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/common/versions.h"
 #include "cluster/housekeeping/archive_wait.h"

@@ -11,7 +11,7 @@
 #include "archive/storage/folder.h"
 #include "archive/write/listed_partitions.h"
 #include "archive/write/server_writer.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 #include "cluster/testing/cluster_fixture.h"
 #include "txn/blocking.h"

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/common/replica_ids.h"
 
 namespace quorate::cluster {

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 
 namespace quorate::cluster {
 namespace {

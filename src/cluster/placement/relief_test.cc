@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/testing/plan_all.h"
 
 namespace quorate::cluster {

@@ -7,8 +7,8 @@
 #include <iterator>
 
 #include "base/bytes.h"
-#include "base/prng.h"
 #include "base/testing/pinned_bytes.h"
+#include "base/testing/prng.h"
 #include "kv/testing/memory_store.h"
 
 namespace quorate::cluster {

@@ -8,7 +8,7 @@
 #include <list>
 #include <map>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/testing/held_calls.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/manual_env.h"

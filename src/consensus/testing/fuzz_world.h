@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "consensus/testing/checker.h"
 #include "consensus/testing/model_replica.h"
 

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/clock.h"
 #include "env/random.h"
 #include "env/strand.h"

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 #include "git/object/link_scanner.h"
 #include "git/object/tree_diff.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <string>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 
 namespace quorate::git {
 namespace {

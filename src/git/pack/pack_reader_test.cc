@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "git/pack/delta.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/zlib.h"

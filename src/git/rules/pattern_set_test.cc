@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/posix/child.h"
 #include "env/posix/child_limits.h"
 #include "git/testing/no_children.h"

@@ -15,7 +15,7 @@
 #include <mutex>
 #include <optional>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "kv/store.h"
 #include "kv/testing/persistent_map.h"
 #include "kv/write_numbers.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/loggers.h"
 #include "env/testing/manual_env.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/fault_point.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/posix/child.h"
 #include "env/posix/file_system.h"
 #include "env/random.h"

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "base/check.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 
 namespace quorate::peer {
 namespace {

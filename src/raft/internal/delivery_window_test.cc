@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <deque>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 
 namespace quorate::raft::internal {

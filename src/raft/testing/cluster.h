@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/loggers.h"
 #include "env/testing/manual_env.h"

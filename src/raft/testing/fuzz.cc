@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "raft/testing/cluster.h"
 
 namespace quorate::raft {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "raft/transport.h"
 
 namespace quorate::raft {

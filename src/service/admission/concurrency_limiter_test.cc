@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/manual_env.h"
 

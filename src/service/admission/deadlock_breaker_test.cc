@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/manual_env.h"

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "git/protocol/pkt_line.h"
 #include "service/commands/configure.h"
 #include "service/fetch/fetch_views.h"

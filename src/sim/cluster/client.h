@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "git/object/lfs_pointer.h"
 #include "git/object/object_id.h"
 #include "git/testing/pack_builder.h"

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/testing/file_system_wrapper.h"
 #include "sim/cluster/volume.h"
 

@@ -12,7 +12,7 @@
 #include <thread>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "cluster/testing/world.h"
 #include "kv/testing/memory_store.h"
 #include "peer/testing/memory_links.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "sim/txn/group.h"
 #include "sim/txn/oracle.h"
 #include "sim/txn/spec.h"

@@ -10,7 +10,7 @@
 #include <string>
 
 #include "base/ids.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "sim/txn/client.h"
 #include "sim/txn/group.h"
 #include "sim/txn/oracle.h"

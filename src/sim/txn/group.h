@@ -23,7 +23,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/testing/manual_env.h"
 #include "raft/replica.h"
 #include "raft/testing/memory_network.h"

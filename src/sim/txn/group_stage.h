@@ -6,7 +6,7 @@
 #include <functional>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "sim/txn/group.h"
 #include "sim/txn/pack_transfer.h"
 #include "txn/testing/stage.h"

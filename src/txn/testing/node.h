@@ -12,7 +12,7 @@
 
 #include "base/digest.h"
 #include "base/ids.h"
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/file_system.h"
 #include "env/testing/fake_metrics.h"
 #include "env/testing/loggers.h"

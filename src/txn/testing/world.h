@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/testing/manual_env.h"
 #include "txn/testing/log_mode.h"
 #include "txn/testing/node.h"

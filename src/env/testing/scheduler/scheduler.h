@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 
 namespace quorate::env {
 

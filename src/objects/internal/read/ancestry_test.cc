@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "git/testing/pack_builder.h"
 #include "objects/testing/object_store_fixture.h"
 

@@ -8,7 +8,7 @@
 #include <map>
 #include <string>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "env/posix/file_system.h"
 #include "git/pack/delta.h"
 #include "git/pack/zlib.h"

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "sim/cluster/requests.h"
 #include "sim/cluster/run_state.h"
 #include "sim/cluster/year/ledger.h"

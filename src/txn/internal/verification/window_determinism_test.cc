@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "base/prng.h"
+#include "base/testing/prng.h"
 #include "base/testing/seeds.h"
 #include "txn/internal/apply/recovery.h"
 #include "txn/internal/formats/entry_codec.h"

@@ -1,5 +1,5 @@
 // A seeded generator of pseudo-random numbers: the same seed gives the same numbers on every
-// machine. For tests, simulation and jitter, never for secrets.
+// machine. For tests and simulation, never for secrets.
 //
 // xoshiro256** 1.0 seeded by splitmix64 (Blackman and Vigna, "Scrambled linear pseudorandom number
 // generators", 2018).

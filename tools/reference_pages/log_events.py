@@ -82,7 +82,7 @@ def cell(lists: Iterable[list[str]]) -> str:
 
 def events_page() -> str:
     events = events_of_code()
-    problems = []
+    problems: list[str] = []
 
     def row(found: re.Match[str]) -> str:
         names = re.findall("`([^`]+)`", found[1])

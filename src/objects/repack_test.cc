@@ -51,6 +51,18 @@ class RepackTest : public ObjectStoreFixture {
   }
   static constexpr std::size_t kVersionBytes = 20'000;
 
+  // Leaves the replaced packs beside their replacement.
+  void CrashAfterRepack() {
+    PushVersions(/*in_one_pack=*/false);
+    ASSERT_TRUE(store_->Flush());
+    {
+      const auto reader = store_->PrepareForGit();
+      Repack();
+    }
+    Reopen();
+    ASSERT_GT(Packs(), 1U);
+  }
+
   // The graph is sound, and has at least so many commits.
   void ExpectGraphOf(std::uint64_t commits) {
     git::GitRepo repo(GetParam());
@@ -431,19 +443,35 @@ TEST_P(RepackTest, ARunThatIsCancelledWhileItIndexesLeavesNoObjectTwice) {
 }
 
 TEST_P(RepackTest, PacksThatACrashHasLeftBesideTheirReplacementGoWithoutSpace) {
-  PushVersions(/*in_one_pack=*/false);
-  ASSERT_TRUE(store_->Flush());
-  {
-    const auto reader = store_->PrepareForGit();
-    Repack();
-  }
-  Reopen();
-  ASSERT_GT(Packs(), 1U);
+  CrashAfterRepack();
 
   ASSERT_TRUE(store_->Repack({.durable = newest_, .tips = tips_, .bytes_max = 1}));
 
   EXPECT_EQ(Packs(), 1U);
   ExpectSound(tips_);
+}
+
+TEST_P(RepackTest, TheSpaceOfRedundantPacksServesTheSameRun) {
+  CrashAfterRepack();
+  Push(10);
+
+  ASSERT_TRUE(store_->Repack(
+      {.durable = newest_, .tips = tips_, .everything = true, .bytes_max = 5 * kVersionBytes}));
+
+  EXPECT_EQ(Packs(), 1U);
+  ExpectSound(tips_);
+}
+
+TEST_P(RepackTest, ARunThatOnlyRetiresRedundantPacksReportsTheLackOfSpace) {
+  CrashAfterRepack();
+  Push(10);
+  const auto reader = store_->PrepareForGit();  // The redundant packs stay on the disk.
+
+  const Result<RepackReport> report =
+      store_->Repack({.durable = newest_, .tips = tips_, .everything = true, .bytes_max = 1});
+
+  ASSERT_FALSE(report);
+  EXPECT_EQ(report.error().code(), Code::kResourceExhausted);
 }
 
 TEST_P(RepackTest, TheInventoryNamesAReplacementThatItMissedInACrash) {

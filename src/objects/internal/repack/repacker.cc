@@ -200,6 +200,22 @@ Result<std::vector<PackFile>> Repacker::FindRedundant(const std::vector<PackFile
   return redundant;
 }
 
+// Retires the `redundant` packs, and erases them from `packs`. Returns `request` with the space that this has freed.
+Result<RepackRequest> Repacker::RemoveRedundant(const std::vector<PackFile>& redundant,
+                                                RepackRequest request,
+                                                std::vector<PackFile>& packs) {
+  QUORATE_TRY(IndexAndRetire(redundant, /*has_erased=*/false, request));
+  for (const PackFile& gone : redundant) {
+    std::erase_if(packs, [&gone](const PackFile& pack) { return pack.name == gone.name; });
+    // A relative or a running reader keeps the bytes on the disk.
+    if (!gone.is_shared && !context_.files.Exists(context_.packs() + "/" + gone.name + ".pack")) {
+      request.bytes_max += gone.bytes;
+    }
+  }
+  request.bytes_max_in_need = std::max(request.bytes_max_in_need, request.bytes_max);
+  return request;
+}
+
 // Merges some of the removable `packs`, and leaves there those that it has replaced. Returns the name of the repacked pack.
 Result<std::string> Repacker::RepackChosen(const std::vector<PackFile>& with_dropped,
                                            const RepackRequest& request,
@@ -221,17 +237,17 @@ Result<std::string> Repacker::RepackChosen(const std::vector<PackFile>& with_dro
     if (CountBytes(packs) > request.bytes_max && without_dropped) {
       packs = QUORATE_TRY(ChooseErasable(with_dropped, request));
     } else if (CountBytes(packs) > request.bytes_max) {
-      if (std::vector<PackFile> redundant = QUORATE_TRY(FindRedundant(packs)); !redundant.empty()) {
-        packs = std::move(redundant);
-        report.packs_repacked = packs.size();
-        return std::string();
+      if (const auto redundant = QUORATE_TRY(FindRedundant(packs)); !redundant.empty()) {
+        report.packs_repacked += redundant.size();
+        const RepackRequest rest = QUORATE_TRY(RemoveRedundant(redundant, request, packs));
+        return RepackChosen(with_dropped, rest, packs, report);
       }
       return Error(Code::kResourceExhausted,
                    "joining packs needs " + std::to_string(CountBytes(packs) >> 20) +
                        " MiB, and the disk has " + std::to_string(request.bytes_max >> 20) +
                        " to spare");
     }
-    report.packs_repacked = packs.size();
+    report.packs_repacked += packs.size();
     report.objects = TotalObjects(packs);
     request.on_step("joining " + std::to_string(packs.size()) + " packs with " +
                     std::to_string(report.objects) + " objects");

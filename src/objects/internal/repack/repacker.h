@@ -50,6 +50,8 @@ class Repacker {
                                    const RepackRequest& request, std::vector<PackFile>& packs,
                                    RepackReport& report);
   Result<std::vector<PackFile>> FindRedundant(const std::vector<PackFile>& packs);
+  Result<RepackRequest> RemoveRedundant(const std::vector<PackFile>& redundant,
+                                        RepackRequest request, std::vector<PackFile>& packs);
   Status IndexAndRetire(const std::vector<PackFile>& replaced, bool has_erased,
                         const RepackRequest& request);
   bool RenewsIndex(const std::vector<PackFile>& packs, bool is_thrifty) const;

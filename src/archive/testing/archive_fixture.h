@@ -63,6 +63,7 @@ class ArchiveFixture : public ::testing::Test {
     EXPECT_TRUE(txn::AwaitSnapshot(world_.node->meta(), {}));
     Archiver::Deps deps = DepsOf(world_, pool_);
     deps.restore_test = NewRestoreTestRunner();
+    deps.cancelled = std::exchange(next_stop_, std::stop_source());
     archiver_.emplace(
         ArchiveFiles(std::make_unique<Folder>(target_, files != nullptr ? *files : world_.files)),
         keep, deps);
@@ -241,6 +242,7 @@ class ArchiveFixture : public ::testing::Test {
   cluster::World world_{folder_.path() + "/data", cluster::LogMode::kRaft};
   ArchiveFiles files_{std::make_unique<Folder>(target_, world_.files)};
   env::ThreadPool pool_{{.name = "archive", .threads = Archiver::kThreads}};
+  std::stop_source next_stop_;  // The next Start() gives this source to the archiver.
   std::optional<Archiver> archiver_;
   std::optional<cluster::World> restored_;
   int restores_ = 0;

@@ -166,9 +166,10 @@ bool Archiver::Finish(std::chrono::nanoseconds timeout) {
 
 // The node keeps its hooks until it has stopped, so that it prunes nothing meanwhile.
 void Archiver::Stop() {
-  if (!cancelled_.request_stop()) {
+  if (stopped_.exchange(true)) {
     return;
   }
+  cancelled_.request_stop();
   RunRounds();  // Ends the timer.
   env::RetryUntil({.pause = std::chrono::milliseconds(5)}, [this] { return tasks_ == 0; });
 }

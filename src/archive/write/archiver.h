@@ -64,6 +64,9 @@ class Archiver {
     env::Metrics& metrics;
     // Expiry runs restore tests with this. It is required with a retention time.
     RestoreTestRunner restore_test{};
+    // Stop() requests this stop. Files that may hang must be opened with its token, so that the
+    // archiver never takes a cancelled call for a failure of the target.
+    std::stop_source cancelled{};
   };
   // `keep` is the retention time. If it is 0, nothing is ever deleted.
   Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps);
@@ -77,7 +80,7 @@ class Archiver {
   // Archives the remaining changes and a manifest at a planned stop. Returns whether that succeeded
   // within `timeout`, and logs a warning if not.
   bool Finish(std::chrono::nanoseconds timeout);
-  // Waits for running work. If the target may hang, the caller must cancel `files` first.
+  // Cancels running work, and waits for it.
   void Stop();
 
   cluster::ArchiveDescription Describe() const;
@@ -202,7 +205,8 @@ class Archiver {
   env::Gauge& failing_;
   env::Gauge& behind_;
   env::Counter& segments_;
-  std::stop_source cancelled_;
+  std::stop_source cancelled_ = deps_.cancelled;
+  std::atomic<bool> stopped_ = false;
   ArchiveIdentity identity_;
   WriterEpoch writer_epoch_;
   ServerWriter server_;

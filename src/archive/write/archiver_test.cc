@@ -80,6 +80,22 @@ TEST_F(ArchiverTest, AnExceptionIsReportedForItsRepositoryAndSparesTheOthers) {
   archiver_->Stop();
 }
 
+TEST_F(ArchiverTest, ACallThatAStopHasCancelledIsNoFailure) {
+  const Handle repository = world_.Create("a").value();
+  ASSERT_TRUE(Configure(*repository, {"1"}));
+  std::stop_source stop = next_stop_;
+  WatchedFiles files(world_.files, FolderOf(repository->partition()), [&stop] {
+    stop.request_stop();
+    throw std::length_error("cancelled");
+  });
+  Start({}, &files);
+
+  EXPECT_TRUE(Eventually([&stop] { return stop.stop_requested(); }));
+  archiver_->Stop();
+
+  EXPECT_THAT(archiver_->Describe().failing, ::testing::IsEmpty());
+}
+
 TEST_F(ArchiverTest, OnlyTheBalancingOfLeadersWaitsForAnUpload) {
   const Handle repository = world_.Create("a").value();
   Push(*repository, "first");

@@ -515,7 +515,8 @@ Status Server::StartArchiver() {
                                             .random = random_,
                                             .logger = deps_.logger,
                                             .metrics = metrics_,
-                                            .restore_test = NewRestoreTestRunner("expiry")});
+                                            .restore_test = NewRestoreTestRunner("expiry"),
+                                            .cancelled = archive_cancelled_});
   archiver_->Start();
   const milliseconds interval(config_.backup_rehearsal_interval_ms);
   restore_tester_.emplace(

@@ -106,6 +106,7 @@ std::vector<PartitionId> ReplicaQueue::ListFirst(std::size_t count, nanoseconds 
 
 Status ReplicaQueue::ProcessFirst(std::size_t count, const std::stop_token& stop) {
   FreeSlots();
+  PauseUnopened();
   const std::vector<PartitionId> first = ListFirst(count, deps_.clock.Monotonic());
   const int slots = first.empty() ? 0 : job_.count_slots();
   Status failure = Ok();
@@ -154,7 +155,7 @@ Status ReplicaQueue::Process(PartitionId partition, const std::stop_token& stop)
 
 Result<std::shared_ptr<Repository>> ReplicaQueue::Open(PartitionId partition) {
   auto opened = env::Await<Result<std::shared_ptr<Repository>>>(
-      [&](auto done) { Wake(partition, std::move(done)); });
+      [&](auto done) { BeginOpening(partition, std::move(done)); });
   // A replica may queue itself while it opens. The job's work is still to come, so that needs no second turn.
   const MutexLock lock(mutex_);
   if (const auto entry = entries_.find(partition); entry != entries_.end()) {
@@ -163,7 +164,30 @@ Result<std::shared_ptr<Repository>> ReplicaQueue::Open(PartitionId partition) {
   return opened;
 }
 
-void ReplicaQueue::Wake(PartitionId partition, FindDone done) {
+void ReplicaQueue::Wake(PartitionId partition) {
+  BeginOpening(partition, [unopened = unopened_, partition](const auto& opened) {
+    if (!opened) {
+      unopened->Add(partition);
+    }
+  });
+}
+
+// A failed opening is also a change of the replica, which would otherwise get its next turn at once.
+void ReplicaQueue::PauseUnopened() {
+  for (const PartitionId partition : unopened_->Take()) {
+    if (deps_.is_deleted(partition)) {
+      continue;
+    }
+    failures_.Add();
+    const MutexLock lock(mutex_);
+    Put(partition, {}, /*is_added=*/false);
+    if (const auto entry = entries_.find(partition); entry != entries_.end()) {
+      entry->second.not_before = deps_.clock.Monotonic() + job_.retry_after;
+    }
+  }
+}
+
+void ReplicaQueue::BeginOpening(PartitionId partition, FindDone done) {
   if (job_.is_busy) {
     const MutexLock lock(mutex_);
     opened_at_.emplace(partition, deps_.clock.Monotonic());

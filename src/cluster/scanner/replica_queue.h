@@ -85,10 +85,10 @@ class ReplicaQueue {
   // Ignores the pace, and returns when each change and each replica of a requested pass has had its turn.
   void Drain();
 
-  // The job opens replicas with Open() or Wake(). Wake() does not wait.
+  // The job opens replicas with Open() or Wake(). Wake() does not wait. If its opening fails, the
+  // replica is queued again, and pauses as after any other failure.
   Result<std::shared_ptr<Repository>> Open(PartitionId partition);
-  void Wake(
-      PartitionId partition, FindDone done = [](const auto&) {});
+  void Wake(PartitionId partition);
 
   std::size_t size() const;
   // Returns the longest delay, or 0 if no work is due. It first reviews the first entries, because
@@ -112,6 +112,8 @@ class ReplicaQueue {
   std::vector<PartitionId> ListFirst(std::size_t count, std::chrono::nanoseconds at) const;
   Status ProcessFirst(std::size_t count, const std::stop_token& stop);
   Status Process(PartitionId partition, const std::stop_token& stop);
+  void BeginOpening(PartitionId partition, FindDone done);
+  void PauseUnopened();
   bool RescanIfDropped();
   void FreeSlots();
   void UpdateMetrics();
@@ -121,6 +123,8 @@ class ReplicaQueue {
   env::Gauge& length_;
   env::Gauge& oldest_;
   env::Counter& failures_;
+  // The replicas that Wake() has failed to open. An opening may end after the queue is destroyed.
+  const std::shared_ptr<ChangedReplicas> unopened_ = std::make_shared<ChangedReplicas>();
 
   mutable Mutex mutex_;  // The mutex is never held while the job is called.
   std::map<PartitionId, Entry> entries_ QUORATE_GUARDED_BY(mutex_);

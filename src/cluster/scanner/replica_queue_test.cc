@@ -159,7 +159,7 @@ class ReplicaQueueTest : public ReplicaScannerTest {
                                [this](PartitionId id, FindDone done) {
                                  open_.insert(id);
                                  on_open_(id);
-                                 std::move(done)(std::shared_ptr<Repository>());
+                                 std::move(done)(opened_);
                                }},
         job_);
     queue_->RequestPass();
@@ -178,6 +178,7 @@ class ReplicaQueueTest : public ReplicaScannerTest {
   std::map<std::uint64_t, std::chrono::microseconds> due_;
   std::set<PartitionId> open_;
   std::function<void(PartitionId)> on_open_ = [](PartitionId) {};
+  Result<std::shared_ptr<Repository>> opened_ = std::shared_ptr<Repository>();
   Ids processed_;
   std::function<Status(PartitionId, const env::Cancelled&)> work_ =
       [this](PartitionId id, const env::Cancelled&) { return due_.erase(id.value), Ok(); };
@@ -268,6 +269,20 @@ TEST_F(ReplicaQueueTest, AReplicaThatQueuesItselfWhileItOpensHasOneTurn) {
 
   EXPECT_EQ(RunAfter(0s), Ids{1});
   EXPECT_EQ(RunAfter(1s), Ids());
+}
+
+TEST_F(ReplicaQueueTest, AReplicaThatFailsToWakeIsPaused) {
+  opened_ = Error(Code::kUnavailable, "no");
+  on_open_ = [this](PartitionId id) { changed_.Add(id); };
+  work_ = [this](PartitionId id, const env::Cancelled&) { return queue_->Wake(id), Ok(); };
+  Start(1);
+
+  EXPECT_EQ(RunAfter(0s), Ids{1});
+  EXPECT_EQ(RunAfter(1s), Ids());
+  queue_->Add(PartitionId{1});
+  EXPECT_EQ(RunAfter(59s), Ids());
+  EXPECT_EQ(Metric("failures_total"), 1);
+  EXPECT_EQ(RunAfter(1s), Ids{1});
 }
 
 TEST_F(ReplicaQueueTest, OpenReplicasTakeSlotsAndStayQueuedWhileTheyAreDue) {

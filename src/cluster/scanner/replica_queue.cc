@@ -21,8 +21,17 @@ ReplicaQueue::ReplicaQueue(Deps deps, ReplicaJob job)
       failures_(deps_.metrics.GetCounter("quorate_queue_failures_total",
                                          "Attempts of a background job that have failed.",
                                          {{"queue", job_.name}})),
-      subscription_(deps_.scanner.Subscribe(
-          job_.feed, [this](const ScannedReplica& replica) { Consider(replica, serial()); })) {
+      subscription_(
+          deps_.scanner.Subscribe(job_.feed, std::bind_front(&ReplicaQueue::TakeOffer, this))) {
+}
+
+// The scanner's reading may be older than the replica's entry, so only a new reading may end the entry.
+void ReplicaQueue::TakeOffer(const ScannedReplica& replica) {
+  MutexLock lock(mutex_);
+  const bool is_queued = entries_.contains(replica.partition);
+  const std::uint64_t read_at = serial_;
+  lock.Unlock();
+  Consider(is_queued ? deps_.scanner.Read(replica.partition) : replica, read_at);
 }
 
 void ReplicaQueue::Add(PartitionId partition) {

@@ -106,6 +106,7 @@ class ReplicaQueue {
   static constexpr std::size_t kAll = std::numeric_limits<std::size_t>::max();
 
   std::uint64_t serial() const;
+  void TakeOffer(const ScannedReplica& replica);
   Delay Consider(const ScannedReplica& replica, std::uint64_t read_at);
   void Put(PartitionId partition, std::chrono::microseconds delay, bool is_added)
       QUORATE_REQUIRES(mutex_);

@@ -41,7 +41,7 @@ class ReplicaScannerTest : public ::testing::Test {
   }
   ScannedReplica Read(PartitionId partition) {
     ++reads_;
-    ScannedReplica replica{.partition = partition};
+    ScannedReplica replica{.partition = partition, .name = name_};
     if (catalog_.contains(partition)) {
       replica.record.emplace();
       replica.member = log::Member();
@@ -51,6 +51,7 @@ class ReplicaScannerTest : public ::testing::Test {
 
   env::ManualEnv env_;
   std::set<PartitionId> catalog_;
+  std::string name_;  // The name of every replica.
   int reads_ = 0;
   ChangedReplicas changed_;
   ReplicaScanner scanner_{{.clock = env_,
@@ -257,6 +258,21 @@ TEST_F(ReplicaQueueTest, AChangeDuringTheWorkIsNotLost) {
   EXPECT_EQ(RunAfter(0s), Ids{1});
   EXPECT_EQ(RunAfter(1s), Ids{1});
   EXPECT_EQ(RunAfter(1h), Ids());
+}
+
+TEST_F(ReplicaQueueTest, AnOfferOfAnOlderReadingDoesNotEndAnEntry) {
+  job_.find_due = [](const ScannedReplica& replica) { return DueIf(replica.name == "due"); };
+  // This subscriber runs after the scanner has read the replica, and before the queue gets it.
+  scanner_.Subscribe(Feed::kPassesAndChanges, [this](const ScannedReplica& older) {
+    name_ = "due";
+    queue_->Review(older.partition);
+  });
+  Start(1);
+  EXPECT_EQ(RunAfter(0s), Ids());
+
+  changed_.Add(PartitionId{1});
+
+  EXPECT_EQ(RunAfter(1s), Ids{1});
 }
 
 TEST_F(ReplicaQueueTest, AReplicaThatQueuesItselfWhileItOpensHasOneTurn) {

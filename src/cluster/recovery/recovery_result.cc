@@ -191,7 +191,11 @@ void CheckRecovery(const RecoveryReport& report, NodeId node, Conditions& condit
         "directories, and restore or push what is missing. Then run `quorate cluster discard {}`",
         JoinSome(std::move(differences)), node.value);
     // `recovery_differs`: A node finds that the result of a recovery differs from its plan.
-    conditions.push_back({"recovery_differs", Severity::kError, text, "Restore what is missing."});
+    conditions.push_back(
+        {"recovery_differs", Severity::kError, text,
+         "Keep all data directories. Compare each named repository with a recent clone or the "
+         "archive, and push or restore what it lacks. Run `quorate cluster discard` last, because "
+         "it also deletes what the node has set aside."});
   }
   std::vector<std::string> unchosen;
   for (const RecoveryReport::SetAside& one : report.set_aside) {
@@ -206,7 +210,10 @@ void CheckRecovery(const RecoveryReport& report, NodeId node, Conditions& condit
         "deletes them",
         JoinSome(std::move(unchosen)), node.value);
     // `recovery_set_aside`: A node has set aside data that a recovery did not choose.
-    conditions.push_back({"recovery_set_aside", Severity::kWarning, text, "Copy what you need."});
+    conditions.push_back(
+        {"recovery_set_aside", Severity::kWarning, text,
+         "Save each folder with `git clone --mirror` and `git lfs fetch --all`, and push the "
+         "branches that you need. Then run `quorate cluster discard`, which deletes the folders."});
   }
 }
 

@@ -6,6 +6,8 @@
 #include <cctype>
 #include <span>
 
+#include "cluster/recovery/recovery_result.h"
+
 namespace quorate::cluster {
 namespace {
 
@@ -403,6 +405,18 @@ TEST(RecoveryTest, AChoiceForOneRepositoryPrecedesTheOthers) {
   EXPECT_FALSE(plan("3"));
   for (const char* bad : {"", "=1", "project=", "project", "1,2", "-1"}) {
     EXPECT_FALSE(HistoryChoice::Parse(bad)) << bad;
+  }
+}
+
+TEST(RecoveryTest, TheRemediesNameTheCommandThatEndsTheirConditions) {
+  Conditions conditions;
+  CheckRecovery({.set_aside = {{kProject, "project", "folder", true}},
+                 .differences = {{kProject, "project", "is missing"}}},
+                NodeId{1}, conditions);
+
+  ASSERT_EQ(conditions.size(), 2U);
+  for (const Condition& one : conditions) {
+    EXPECT_THAT(one.remedy, HasSubstr("`quorate cluster discard`")) << one.code;
   }
 }
 

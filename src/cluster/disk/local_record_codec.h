@@ -56,6 +56,33 @@ inline Error DamagedLocalRecord(std::string_view what) {
   return Error(Code::kCorruption, "record of this node: " + std::string(what));
 }
 
+// Returns the beginning of a record: the version of the format, followed by `numbers`.
+inline std::string EncodeNumbers(std::initializer_list<std::uint64_t> numbers) {
+  std::string value(1, kLocalRecordVersion);
+  for (const std::uint64_t number : numbers) {
+    AppendBigEndian64(value, number);
+  }
+  return value;
+}
+
+// Writes one record, or deletes it if `value` is nullopt.
+inline Status WriteLocalRecord(kv::Store& store, const std::string& key,
+                               std::optional<std::string> value, kv::WriteOptions options) {
+  kv::WriteBatch batch;
+  if (value) {
+    batch.Put(kv::Family::kState, key, *std::move(value));
+  } else {
+    batch.Delete(kv::Family::kState, key);
+  }
+  return store.Write(std::move(batch), options);
+}
+
+// Returns an iterator over the records of one kind about all partitions or StorageIds.
+inline auto ScanLocalRecords(kv::Store& store, LocalKind kind) {
+  return store.NewIterator(kv::Family::kState, LocalKey(kind, StorageId{0}),
+                           LocalKey(kind, StorageId{~std::uint64_t{0}}));
+}
+
 inline std::string EncodeNodeIdentity(const NodeIdentity& identity) {
   std::string value(1, kLocalRecordVersion);
   value += identity.cluster;

@@ -24,15 +24,8 @@ Result<NodeIdentity> DecodeIdentity(std::string_view bytes) {
                       .incarnation = ReadBigEndian64(numbers.substr(8))};
 }
 
-std::string EncodeFence(Lsn applied) {
-  std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, applied.value);
-  return value;
-}
-
 std::string EncodeRejoining(const Rejoining& joining) {
-  std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, joining.incarnation);
+  std::string value = EncodeNumbers({joining.incarnation});
   AppendNodes(value, joining.before);
   AppendAddresses(value, joining.addresses);
   return value;
@@ -85,9 +78,7 @@ Status LocalRecords::Load() {
   if (joining) {
     rejoining_ = QUORATE_TRY(DecodeRejoining(*joining));
   }
-  const auto aside =
-      store_.NewIterator(Family::kState, LocalKey(LocalKind::kSetAside, StorageId{0}),
-                         LocalKey(LocalKind::kSetAside, StorageId{~std::uint64_t{0}}));
+  const auto aside = ScanLocalRecords(store_, LocalKind::kSetAside);
   for (; aside->Valid(); aside->Next()) {
     set_aside_.insert(StorageId{ReadBigEndian64(aside->key().substr(8 + 1))});
   }
@@ -95,11 +86,10 @@ Status LocalRecords::Load() {
   QUORATE_TRY(LoadUnchosen());
   QUORATE_TRY(LoadPlanned());
   QUORATE_TRY(LoadSizes());
-  const std::string first = LocalKey(LocalKind::kStorageId, PartitionId{0});
-  const std::string end = LocalKey(LocalKind::kStorageId, PartitionId{~std::uint64_t{0}});
-  const auto it = store_.NewIterator(Family::kState, first, end);
+  const std::size_t key_bytes = LocalKey(LocalKind::kStorageId, PartitionId{}).size();
+  const auto it = ScanLocalRecords(store_, LocalKind::kStorageId);
   for (; it->Valid(); it->Next()) {
-    if (it->key().size() != first.size() || it->value().size() != 1 + 8) {
+    if (it->key().size() != key_bytes || it->value().size() != 1 + 8) {
       return DamagedLocalRecord("the location record of a replica cannot be read");
     }
     storage_ids_.emplace(PartitionId{ReadBigEndian64(it->key().substr(8 + 1))},
@@ -115,22 +105,16 @@ std::string LocalRecords::InventoryKey(StorageId storage_id) {
 Status LocalRecords::SaveFence(StorageId storage_id, std::optional<Lsn> applied) {
   const std::string key = LocalKey(LocalKind::kFence, storage_id);
   const std::optional<std::string> value =
-      applied ? std::optional(EncodeFence(*applied)) : std::nullopt;
+      applied ? std::optional(EncodeNumbers({applied->value})) : std::nullopt;
   if (QUORATE_TRY(store_.Get(Family::kState, key)) == value) {
     return Ok();
   }
-  kv::WriteBatch batch;
-  if (value) {
-    batch.Put(Family::kState, key, *value);
-  } else {
-    batch.Delete(Family::kState, key);
-  }
-  return store_.Write(std::move(batch), {});
+  return WriteLocalRecord(store_, key, value, {});
 }
 
 Result<bool> LocalRecords::IsFenced(StorageId storage_id, Lsn applied) const {
   return QUORATE_TRY(store_.Get(Family::kState, LocalKey(LocalKind::kFence, storage_id))) ==
-         EncodeFence(applied);
+         EncodeNumbers({applied.value});
 }
 
 Result<MarkRecord> LocalRecords::ReadMarks() const {
@@ -152,15 +136,11 @@ Result<MarkRecord> LocalRecords::ReadMarks() const {
 }
 
 Status LocalRecords::SaveMarks(const MarkRecord& marks, kv::WriteOptions options) {
-  std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, marks.incarnation);
-  AppendBigEndian64(value, marks.generation);
+  std::string value = EncodeNumbers({marks.incarnation, marks.generation});
   for (const StorageId storage_id : marks.mounts) {
     AppendBigEndian64(value, storage_id.value);
   }
-  kv::WriteBatch batch;
-  batch.Put(Family::kState, LocalKey(LocalKind::kMarks), std::move(value));
-  return store_.Write(std::move(batch), options);
+  return WriteLocalRecord(store_, LocalKey(LocalKind::kMarks), std::move(value), options);
 }
 
 Status LocalRecords::LoadWrites() {
@@ -211,9 +191,7 @@ Status LocalRecords::SaveContacts(const Contacts& contacts) {
     AppendBigEndian64(value, node.value);
     AppendBigEndian64(value, static_cast<std::uint64_t>(time.count()));
   }
-  kv::WriteBatch batch;
-  batch.Put(Family::kState, LocalKey(LocalKind::kContacts), std::move(value));
-  return store_.Write(std::move(batch), {});
+  return WriteLocalRecord(store_, LocalKey(LocalKind::kContacts), std::move(value), {});
 }
 
 Status LocalRecords::SaveHeard(const Heard& heard) {
@@ -223,15 +201,8 @@ Status LocalRecords::SaveHeard(const Heard& heard) {
 }
 
 Status LocalRecords::SaveBegin(std::optional<std::uint64_t> begun_at) {
-  kv::WriteBatch batch;
-  if (begun_at) {
-    std::string value(1, kLocalRecordVersion);
-    AppendBigEndian64(value, *begun_at);
-    batch.Put(Family::kState, LocalKey(LocalKind::kBegin), std::move(value));
-  } else {
-    batch.Delete(Family::kState, LocalKey(LocalKind::kBegin));
-  }
-  return store_.Write(std::move(batch), {.sync = true});
+  const auto value = begun_at ? std::optional(EncodeNumbers({*begun_at})) : std::nullopt;
+  return WriteLocalRecord(store_, LocalKey(LocalKind::kBegin), value, {.sync = true});
 }
 
 Result<std::uint64_t> LocalRecords::ChooseIncarnation(std::uint64_t random) {
@@ -240,11 +211,8 @@ Result<std::uint64_t> LocalRecords::ChooseIncarnation(std::uint64_t random) {
   if (chosen && chosen->size() == 1 + 8) {
     return ReadBigEndian64(chosen->substr(1));
   }
-  std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, random);
-  kv::WriteBatch batch;
-  batch.Put(Family::kState, LocalKey(LocalKind::kChosenIncarnation), std::move(value));
-  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  QUORATE_TRY(WriteLocalRecord(store_, LocalKey(LocalKind::kChosenIncarnation),
+                               EncodeNumbers({random}), {.sync = true}));
   return random;
 }
 
@@ -296,18 +264,16 @@ std::optional<Rejoining> LocalRecords::rejoining() const {
 }
 
 Status LocalRecords::SaveRejoining(const Rejoining& joining) {
-  kv::WriteBatch batch;
-  batch.Put(Family::kState, LocalKey(LocalKind::kRejoining), EncodeRejoining(joining));
-  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  QUORATE_TRY(WriteLocalRecord(store_, LocalKey(LocalKind::kRejoining), EncodeRejoining(joining),
+                               {.sync = true}));
   const MutexLock lock(mutex_);
   rejoining_ = joining;
   return Ok();
 }
 
 Status LocalRecords::ForgetRejoining() {
-  kv::WriteBatch batch;
-  batch.Delete(Family::kState, LocalKey(LocalKind::kRejoining));
-  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  QUORATE_TRY(
+      WriteLocalRecord(store_, LocalKey(LocalKind::kRejoining), std::nullopt, {.sync = true}));
   const MutexLock lock(mutex_);
   rejoining_.reset();
   return Ok();
@@ -334,9 +300,8 @@ Status LocalRecords::SaveRejoined(const NodeIdentity& identity,
 void LocalRecords::PutStorageId(PartitionId partition, StorageId storage_id,
                                 kv::WriteBatch& batch) {
   QUORATE_CHECK(PartitionOf(storage_id) == partition);
-  std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, storage_id.value);
-  batch.Put(Family::kState, LocalKey(LocalKind::kStorageId, partition), std::move(value));
+  batch.Put(Family::kState, LocalKey(LocalKind::kStorageId, partition),
+            EncodeNumbers({storage_id.value}));
 }
 
 void LocalRecords::PutSetAside(StorageId storage_id, kv::WriteBatch& batch) {
@@ -375,15 +340,12 @@ Result<bool> LocalRecords::IsCatchingUp() const {
 }
 
 Status LocalRecords::SaveCatchingUp(const NodeIdentity& identity) {
-  kv::WriteBatch batch;
-  batch.Put(Family::kState, LocalKey(LocalKind::kCatchingUp), EncodeNodeIdentity(identity));
-  return store_.Write(std::move(batch), {.sync = false});
+  return WriteLocalRecord(store_, LocalKey(LocalKind::kCatchingUp), EncodeNodeIdentity(identity),
+                          {.sync = false});
 }
 
 Status LocalRecords::ForgetCatchingUp() {
-  kv::WriteBatch batch;
-  batch.Delete(Family::kState, LocalKey(LocalKind::kCatchingUp));
-  return store_.Write(std::move(batch), {.sync = false});
+  return WriteLocalRecord(store_, LocalKey(LocalKind::kCatchingUp), std::nullopt, {.sync = false});
 }
 
 Result<bool> LocalRecords::IsFencedLearner() const {
@@ -393,10 +355,8 @@ Result<bool> LocalRecords::IsFencedLearner() const {
 }
 
 Status LocalRecords::SaveFencedLearner() {
-  kv::WriteBatch batch;
-  batch.Put(Family::kState, LocalKey(LocalKind::kFencedLearner),
-            EncodeNodeIdentity(identity_.value()));
-  return store_.Write(std::move(batch), {.sync = true});
+  return WriteLocalRecord(store_, LocalKey(LocalKind::kFencedLearner),
+                          EncodeNodeIdentity(identity_.value()), {.sync = true});
 }
 
 }  // namespace quorate::cluster

@@ -36,8 +36,7 @@ Result<RecoveryRest> DecodeRecoveryRest(std::string_view bytes) {
 }
 
 Status LocalRecords::LoadUnchosen() {
-  const auto it = store_.NewIterator(Family::kState, LocalKey(LocalKind::kUnchosen, StorageId{0}),
-                                     LocalKey(LocalKind::kUnchosen, StorageId{~std::uint64_t{0}}));
+  const auto it = ScanLocalRecords(store_, LocalKind::kUnchosen);
   for (; it->Valid(); it->Next()) {
     if (it->value().empty()) {
       return DamagedLocalRecord("the name of a replica that is set aside cannot be read");
@@ -52,8 +51,7 @@ Status LocalRecords::LoadUnchosen() {
 }
 
 Status LocalRecords::LoadPlanned() {
-  const auto it = store_.NewIterator(Family::kState, LocalKey(LocalKind::kPlanned, PartitionId{0}),
-                                     LocalKey(LocalKind::kPlanned, PartitionId{~std::uint64_t{0}}));
+  const auto it = ScanLocalRecords(store_, LocalKind::kPlanned);
   for (; it->Valid(); it->Next()) {
     const std::string_view value = it->value();
     if (value.size() < 1 + 8 + 8 + 8) {
@@ -70,9 +68,8 @@ Status LocalRecords::LoadPlanned() {
 }
 
 Status LocalRecords::ForgetRecovery() {
-  kv::WriteBatch batch;
-  batch.Delete(Family::kState, LocalKey(LocalKind::kRecovery));
-  QUORATE_TRY(store_.Write(std::move(batch), {.sync = true}));
+  QUORATE_TRY(
+      WriteLocalRecord(store_, LocalKey(LocalKind::kRecovery), std::nullopt, {.sync = true}));
   recovery_.reset();
   return Ok();
 }
@@ -130,10 +127,7 @@ Status LocalRecords::SaveUnchosen(StorageId storage_id) {
 
 void LocalRecords::PutPlanned(PartitionId partition, const PlannedGroup& group,
                               kv::WriteBatch& batch) {
-  std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, group.identity);
-  AppendBigEndian64(value, group.lsn.value);
-  AppendBigEndian64(value, group.hash);
+  const std::string value = EncodeNumbers({group.identity, group.lsn.value, group.hash});
   batch.Put(Family::kState, LocalKey(LocalKind::kPlanned, partition), value + group.difference);
 }
 
@@ -160,9 +154,8 @@ Status LocalRecords::SavePlanned(PartitionId partition, const std::optional<Plan
 }
 
 void LocalRecords::PutFirstStart(PartitionId next_partition, kv::WriteBatch& batch) {
-  std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, next_partition.value);
-  batch.Put(Family::kState, LocalKey(LocalKind::kFirstStart), std::move(value));
+  batch.Put(Family::kState, LocalKey(LocalKind::kFirstStart),
+            EncodeNumbers({next_partition.value}));
 }
 
 Result<std::optional<PartitionId>> LocalRecords::ReadFirstStart() const {
@@ -174,9 +167,7 @@ Result<std::optional<PartitionId>> LocalRecords::ReadFirstStart() const {
 }
 
 Status LocalRecords::ForgetFirstStart() {
-  kv::WriteBatch batch;
-  batch.Delete(Family::kState, LocalKey(LocalKind::kFirstStart));
-  return store_.Write(std::move(batch), {.sync = true});
+  return WriteLocalRecord(store_, LocalKey(LocalKind::kFirstStart), std::nullopt, {.sync = true});
 }
 
 }  // namespace quorate::cluster

@@ -11,8 +11,7 @@ namespace {
 
 Result<LocalRecords::Sizes> ReadSizeRecords(kv::Store& store, LocalKind kind) {
   LocalRecords::Sizes sizes;
-  const auto it = store.NewIterator(kv::Family::kState, LocalKey(kind, PartitionId{0}),
-                                    LocalKey(kind, PartitionId{~std::uint64_t{0}}));
+  const auto it = ScanLocalRecords(store, kind);
   for (; it->Valid(); it->Next()) {
     if (it->value().size() == 1 + 8) {  // Otherwise it is measured again.
       sizes.emplace(PartitionId{ReadBigEndian64(it->key().substr(8 + 1))},
@@ -32,9 +31,7 @@ void PutSizeRecord(LocalKind kind, PartitionId partition, std::uint64_t bytes,
                    LocalRecords::Sizes& sizes, kv::WriteBatch& batch) {
   if (bytes > 0) {
     sizes.insert_or_assign(partition, bytes);
-    std::string value(1, kLocalRecordVersion);
-    AppendBigEndian64(value, bytes);
-    batch.Put(kv::Family::kState, LocalKey(kind, partition), std::move(value));
+    batch.Put(kv::Family::kState, LocalKey(kind, partition), EncodeNumbers({bytes}));
   } else if (sizes.erase(partition) > 0) {
     batch.Delete(kv::Family::kState, LocalKey(kind, partition));
   }

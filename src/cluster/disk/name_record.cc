@@ -11,9 +11,7 @@ namespace {
 
 // A recovery changes the cluster, and keeps the node.
 std::string BeginNameRecord(const NodeIdentity& self) {
-  std::string value(1, kLocalRecordVersion);
-  AppendBigEndian64(value, self.incarnation);
-  return value;
+  return EncodeNumbers({self.incarnation});
 }
 
 }  // namespace
@@ -40,9 +38,7 @@ Status NameRecord::Save(kv::Store& store, const NodeIdentity& self) const {
   std::string value = BeginNameRecord(self);
   AppendNodes(value, formers);
   AppendBigEndian64(value, newest.value);
-  kv::WriteBatch batch;
-  batch.Put(kv::Family::kState, LocalKey(LocalKind::kName), value + address);
-  return store.Write(std::move(batch), {.sync = false});
+  return WriteLocalRecord(store, LocalKey(LocalKind::kName), value + address, {.sync = false});
 }
 
 }  // namespace quorate::cluster

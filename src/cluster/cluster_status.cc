@@ -302,8 +302,8 @@ void AskForGroups(peer::Links& links, NodeId self, const std::vector<PartitionId
   }
   internal::DescribeRequest piece;
   for (const PartitionId partition : partitions) {
-    piece.partitions.push_back(partition);
-    if (piece.partitions.size() == kGroupsAskedAtOnce || partition == partitions.back()) {
+    piece.push_back(partition);
+    if (piece.size() == kGroupsAskedAtOnce || partition == partitions.back()) {
       AskForPieceOfGroups(links, std::exchange(piece, {}), nodes, reports);
     }
   }

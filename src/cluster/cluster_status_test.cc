@@ -133,9 +133,9 @@ class GroupCalls final : public HeldCalls {
             Callback<Result<std::string>> done) override {
     const auto asked =
         DecodeFields<internal::DescribeRequest>(request).value_or(internal::DescribeRequest());
-    sizes[to].push_back(asked.partitions.size());
+    sizes[to].push_back(asked.size());
     std::vector<GroupReport> groups;
-    for (const PartitionId partition : asked.partitions) {
+    for (const PartitionId partition : asked) {
       groups.emplace_back().partition = partition;
     }
     std::move(done)(to == NodeId{2} ? Result<std::string>(EncodeFields(groups))

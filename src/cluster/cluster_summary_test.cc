@@ -90,7 +90,7 @@ class ClusterSummaryTest : public ClusterTest {
     if (method == internal::kDescribeGroups) {
       groups_asked_ += DecodeFields<internal::DescribeRequest>(request)
                            .value_or(internal::DescribeRequest())
-                           .partitions.size();
+                           .size();
     }
     const bool is_refused = method == internal::kListIrregularGroups && refuses_census_;
     return is_refused && node != AddressOf(0) ? "unknown/1" : method;

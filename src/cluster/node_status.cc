@@ -199,7 +199,7 @@ std::vector<GroupReport> Node::Impl::ReportGroups(const std::vector<PartitionId>
 void Node::Impl::RegisterStatusCalls(RpcServer& rpc) const {
   rpc.HandleFields<internal::DescribeRequest>(
       internal::kDescribeGroups, Pool::kWatch,
-      [this](const auto& asked, NodeId) { return EncodeFields(ReportGroups(asked.partitions)); });
+      [this](const auto& asked, NodeId) { return EncodeFields(ReportGroups(asked)); });
   // The census may wait for a hung disk, and must not take the threads that answer meanwhile.
   rpc.HandleLimited({internal::kListIrregularGroups}, "remote/census", /*running_max=*/1,
                     [this](const Call& call) -> Result<std::string> {

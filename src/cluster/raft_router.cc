@@ -30,22 +30,15 @@ void RaftRouter::OnMessage(NodeId from, const std::string& bytes) {
   if (deps_.recovery.held() || !deps_.rollback.IsAcceptedBy(from)) {
     return;
   }
-  std::optional<internal::GroupMessage> message = DecodeFields<internal::GroupMessage>(bytes);
-  if (!message || NodeOf(message->from) != from) {
+  std::optional<internal::GroupMessage> sent = DecodeFields<internal::GroupMessage>(bytes);
+  if (!sent || NodeOf(sent->message.from) != from) {
     return;
   }
-  if (message->durable > 0) {
-    deps_.rollback.Heard(from, message->durable);
+  if (sent->durable > 0) {
+    deps_.rollback.Heard(from, sent->durable);
   }
-  raft::Message received{.partition = message->partition,
-                         .from = message->from,
-                         .to = message->to,
-                         .bytes = std::move(message->bytes),
-                         .is_checkpoint = message->is_checkpoint,
-                         .checkpoint = message->checkpoint,
-                         .truncated = message->truncated};
-  if (QUORATE_FAULT_STATUS(FaultPointOf(received))) {
-    Deliver(std::move(received));
+  if (QUORATE_FAULT_STATUS(FaultPointOf(sent->message))) {
+    Deliver(std::move(sent->message));
   }
 }
 

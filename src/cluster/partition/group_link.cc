@@ -45,15 +45,8 @@ void GroupLink::Send(raft::Message message) {
 
 void GroupLink::SendOn(peer::Channel channel, raft::Message message) {
   const NodeId to = NodeOf(message.to);
-  links_.Send(to, channel,
-              EncodeFields(internal::GroupMessage{.partition = partition_,
-                                                  .from = message.from,
-                                                  .to = message.to,
-                                                  .truncated = message.truncated,
-                                                  .is_checkpoint = message.is_checkpoint,
-                                                  .checkpoint = message.checkpoint,
-                                                  .durable = durable_(),
-                                                  .bytes = std::move(message.bytes)}));
+  message.partition = partition_;
+  links_.Send(to, channel, EncodeFields(internal::GroupMessage{std::move(message), durable_()}));
 }
 
 void GroupLink::Commit(ReplicaId leader, std::string transaction,

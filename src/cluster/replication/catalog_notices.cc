@@ -74,7 +74,7 @@ void CatalogNotices::TellOfRepository(const std::string& name, const std::vector
     std::move(done)();
     return;
   }
-  const std::string request = EncodeFields(internal::BootstrapRequest{.repository = name});
+  const std::string request = EncodeFields(internal::BootstrapRequest{name});
   struct Waiting {
     Mutex mutex{};
     std::size_t answers;  // That are to come.
@@ -130,7 +130,7 @@ void CatalogNotices::AnswerBootstrap(const std::string& request, Respond respond
     std::move(respond)(MalformedCall(internal::kBootstrap));
     return;
   }
-  BootstrapWhenCurrent([this, name = call->repository] { return deps_.catalog.Find(name); },
+  BootstrapWhenCurrent([this, name = *call] { return deps_.catalog.Find(name); },
                        std::move(respond));
 }
 

@@ -29,15 +29,6 @@ Result<Answer> Decode(const Result<std::string>& bytes) {
   return *std::move(answer);
 }
 
-std::vector<objects::StoredFile> FilesOf(const std::vector<internal::CheckpointFile>& files) {
-  std::vector<objects::StoredFile> stored;
-  stored.reserve(files.size());
-  for (const internal::CheckpointFile& file : files) {
-    stored.push_back({.name = file.name, .size = file.size});
-  }
-  return stored;
-}
-
 }  // namespace
 
 Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds lost_max) {
@@ -47,7 +38,6 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
     opened_ = QUORATE_TRY(Decode<internal::OpenCheckpointResponse>(
         Ask(internal::kOpenCheckpoint, call, kCheckpointTimeout, lost_max)));
     if (opened_.checkpoint != 0) {
-      files_ = FilesOf(opened_.files);
       const TransferSource source{
           .node = from_, .method = internal::kReadFilePiece, .holder = opened_.checkpoint};
       transfer_ = std::make_unique<Transfer>(source, links_, windows_, cancelled_);
@@ -59,10 +49,9 @@ Status CheckpointClient::Open(PartitionId partition, bool complete, milliseconds
 
 // A cancelled copy sends this too, because other nodes may wait for its turn.
 void CheckpointClient::Close() {
-  static_cast<void>(
-      AskOnce(internal::kCloseCheckpoint,
-              EncodeFields(internal::CloseCheckpointRequest{.checkpoint = opened_.checkpoint}),
-              kCheckpointTimeout));
+  static_cast<void>(AskOnce(internal::kCloseCheckpoint,
+                            EncodeFields(internal::CloseCheckpointRequest{opened_.checkpoint}),
+                            kCheckpointTimeout));
 }
 
 Result<CheckpointClient::RecordPage> CheckpointClient::ReadRecords() {
@@ -79,22 +68,13 @@ Result<std::vector<objects::ObjectSource::Comparison>> CheckpointClient::Compare
     std::uint8_t first, std::span<const objects::GroupedNames> others) {
   const internal::CompareRangesRequest call{
       .checkpoint = opened_.checkpoint, .first = first, .ranges = {others.begin(), others.end()}};
-  auto answers = QUORATE_TRY(
-      Decode<internal::CompareRangesResponse>(Ask(internal::kCompareRanges, call, kPackTimeout)));
-  std::vector<Comparison> compared;
-  compared.reserve(answers.size());
-  for (internal::CompareObjectsResponse& answer : answers) {
-    compared.push_back({.objects = answer.objects, .names = std::move(answer.names)});
-  }
-  return compared;
+  return Decode<internal::CompareRangesResponse>(Ask(internal::kCompareRanges, call, kPackTimeout));
 }
 
 Result<std::vector<objects::StoredFile>> CheckpointClient::Pack(std::string_view names) {
   const internal::PackObjectsRequest call{.checkpoint = opened_.checkpoint,
                                           .names = std::string(names)};
-  const auto answer = QUORATE_TRY(
-      Decode<internal::PackObjectsResponse>(Ask(internal::kPackObjects, call, kPackTimeout)));
-  return FilesOf(answer.files);
+  return Decode<internal::PackObjectsResponse>(Ask(internal::kPackObjects, call, kPackTimeout));
 }
 
 void CheckpointClient::Expect(const std::vector<objects::StoredFile>& files) {

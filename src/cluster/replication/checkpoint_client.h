@@ -61,7 +61,7 @@ class CheckpointClient final : public objects::ObjectSource {
   Result<RecordPage> ReadRecords();
 
   // The functions below implement objects::ObjectSource.
-  const std::vector<objects::StoredFile>& files() const override { return files_; }
+  const std::vector<objects::StoredFile>& files() const override { return opened_.files; }
   Result<std::vector<Comparison>> Compare(std::uint8_t first,
                                           std::span<const objects::GroupedNames> others) override;
   Result<std::vector<objects::StoredFile>> Pack(std::string_view names) override;
@@ -88,7 +88,6 @@ class CheckpointClient final : public objects::ObjectSource {
   const std::function<bool()> cancelled_;
   const std::function<Status(std::size_t)> on_piece_;
   internal::OpenCheckpointResponse opened_;
-  std::vector<objects::StoredFile> files_;
   std::unique_ptr<Transfer> transfer_;  // The transfer is null until the checkpoint is open.
   // The time since which the source has been lost. It persists across calls, because a copy
   // continues after the failure of a file that it can do without.

@@ -39,15 +39,6 @@ Status ApplyWholeLog(Partition& partition) {
   return Error(Code::kUnavailable, "this replica does not lead, or does not apply its log");
 }
 
-std::vector<internal::CheckpointFile> Described(const std::vector<objects::StoredFile>& files) {
-  std::vector<internal::CheckpointFile> described;
-  described.reserve(files.size());
-  for (const objects::StoredFile& file : files) {
-    described.push_back({.name = file.name, .size = file.size});
-  }
-  return described;
-}
-
 }  // namespace
 
 Result<std::string> CheckpointSource::Answer(NodeId from, std::string_view method,
@@ -109,7 +100,7 @@ Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request
         partition->objects(),
         {.files = env_.files, .children = env_.children, .random = env_.random},
         partition->stopping()));
-    answer.files = Described(objects->files());
+    answer.files = objects->files();
   }
   auto records = std::make_unique<StateFile>(state.snapshot.view(), state.snapshot.storage_id());
   answer.checkpoint = env_.random.Next() | 1;
@@ -206,13 +197,7 @@ Result<std::string> CheckpointSource::CompareRanges(std::string_view request) {
     return Malformed();
   }
   const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
-  auto compared = QUORATE_TRY(checkpoint->objects->Compare(call->first, call->ranges));
-  internal::CompareRangesResponse answer;
-  answer.reserve(compared.size());
-  for (objects::ObjectSource::Comparison& range : compared) {
-    answer.push_back({.objects = range.objects, .names = std::move(range.names)});
-  }
-  return EncodeFields(answer);
+  return EncodeFields(QUORATE_TRY(checkpoint->objects->Compare(call->first, call->ranges)));
 }
 
 Result<std::string> CheckpointSource::PackObjects(std::string_view request) {
@@ -221,8 +206,7 @@ Result<std::string> CheckpointSource::PackObjects(std::string_view request) {
     return Malformed();
   }
   const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
-  return EncodeFields(internal::PackObjectsResponse{
-      .files = Described(QUORATE_TRY(checkpoint->objects->Pack(call->names)))});
+  return EncodeFields(QUORATE_TRY(checkpoint->objects->Pack(call->names)));
 }
 
 Result<std::string> CheckpointSource::Close(std::string_view request) {
@@ -230,12 +214,9 @@ Result<std::string> CheckpointSource::Close(std::string_view request) {
   if (!call) {
     return Malformed();
   }
-  std::shared_ptr<Checkpoint> closed;  // Released without the mutex.
+  decltype(checkpoints_)::node_type closed;  // Released without the mutex.
   const MutexLock lock(mutex_);
-  if (const auto found = checkpoints_.find(call->checkpoint); found != checkpoints_.end()) {
-    closed = std::move(found->second);
-    checkpoints_.erase(found);
-  }
+  closed = checkpoints_.extract(*call);
   return std::string();
 }
 

@@ -51,7 +51,7 @@ std::optional<internal::DescribeReplicaResponse> AskForState(peer::Links& links,
                                                              PartitionId partition) {
   const Result<std::string> answer = internal::WaitForCall(
       links, node, peer::Channel::kCalls, internal::kDescribeReplica,
-      EncodeFields(internal::DescribeReplicaRequest{.partition = partition}), kDescribeTimeout);
+      EncodeFields(internal::DescribeReplicaRequest{partition}), kDescribeTimeout);
   return answer ? DecodeFields<internal::DescribeReplicaResponse>(*answer) : std::nullopt;
 }
 
@@ -122,10 +122,10 @@ Result<Lsn> ReplicaRepair::AppliedAt(PartitionId partition) const {
 
 Result<std::string> ReplicaRepair::Describe(const std::string& request) {
   const auto call = DecodeFields<internal::DescribeReplicaRequest>(request);
-  if (!call || !deps_.catalog.FindName(call->partition)) {
+  if (!call || !deps_.catalog.FindName(*call)) {
     return Error(Code::kNotFound, "there is no such partition");
   }
-  const std::shared_ptr<Partition> open = deps_.registry.Find(call->partition);
+  const std::shared_ptr<Partition> open = deps_.registry.Find(*call);
   internal::DescribeReplicaResponse answer;
   answer.open = open != nullptr;
   if (open != nullptr) {
@@ -133,11 +133,11 @@ Result<std::string> ReplicaRepair::Describe(const std::string& request) {
     answer.leading = status.leading;
     answer.damaged = status.damaged;
     answer.applied = status.applied;
-  } else if (deps_.repositories.IsFenced(call->partition)) {
+  } else if (deps_.repositories.IsFenced(*call)) {
     answer.damaged = true;
-    answer.applied = QUORATE_TRY(AppliedAt(call->partition));
+    answer.applied = QUORATE_TRY(AppliedAt(*call));
   } else {
-    deps_.repositories.WakeAndCampaign(call->partition);
+    deps_.repositories.WakeAndCampaign(*call);
   }
   return EncodeFields(answer);
 }

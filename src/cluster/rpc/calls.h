@@ -13,22 +13,18 @@
 #include "base/fields.h"
 #include "base/ids.h"
 #include "objects/fsck.h"
+#include "objects/store_source.h"
 #include "peer/links.h"
+#include "raft/transport.h"
 
 namespace quorate::cluster::internal {
 
 // One message between the replicas of a group.
 struct GroupMessage {
-  PartitionId partition;
-  ReplicaId from;
-  ReplicaId to;
-  Lsn truncated;
-  bool is_checkpoint = false;
-  // This member is sent only with `is_checkpoint`.
-  Position checkpoint;
+  // Its `checkpoint` is sent only with `is_checkpoint`.
+  raft::Message message;
   // RollbackDetector::durable() of the sender. It is sent only without `is_checkpoint`.
   std::uint64_t durable = 0;
-  std::string bytes;
 };
 
 // Asks any node, even one that is starting, for the addresses at which it reaches the others.
@@ -104,9 +100,7 @@ inline constexpr std::string_view kDescribeRecovery = "describe-recovery/1";
 // Answered with nothing, once the replica exists. Below cluster version 4, a node of 0.4.0 makes
 // this call for every new group.
 inline constexpr std::string_view kBootstrap = "found/1";
-struct BootstrapRequest {
-  std::string repository;
-};
+using BootstrapRequest = std::string;  // The name of the repository.
 
 // A member that lacks entries of the log asks for the state of the partition.
 inline constexpr std::string_view kOpenCheckpoint = "open-checkpoint/2";
@@ -118,11 +112,6 @@ struct OpenCheckpointRequest {
   // the replica can have acknowledged, which only the leader can guarantee.
   bool complete = false;
 };
-struct CheckpointFile {
-  // The path below the directory of the objects.
-  std::string name;
-  std::uint64_t size = 0;
-};
 struct OpenCheckpointResponse {
   // Identifies the checkpoint in the following calls. It is 0 while other callers are being served,
   // and the caller then asks again soon.
@@ -130,12 +119,8 @@ struct OpenCheckpointResponse {
   Lsn lsn;
   Term term;
   std::string conf_state;  // The members, as of `lsn`.
-  std::vector<CheckpointFile> files;
-};
-// One range in the answer to kCompareRanges.
-struct CompareObjectsResponse {
-  std::uint64_t objects = 0;
-  std::string names;
+  // The names are paths below the directory of the objects.
+  std::vector<objects::StoredFile> files;
 };
 // Runs objects::ObjectSource::Pack(). The caller reads the resulting files like those of the
 // checkpoint.
@@ -144,20 +129,14 @@ struct PackObjectsRequest {
   std::uint64_t checkpoint = 0;
   std::string names;
 };
-struct PackObjectsResponse {
-  std::vector<CheckpointFile> files;
-};
+using PackObjectsResponse = std::vector<objects::StoredFile>;
 inline constexpr std::string_view kCloseCheckpoint = "close-checkpoint/1";
-struct CloseCheckpointRequest {
-  std::uint64_t checkpoint = 0;
-};
+using CloseCheckpointRequest = std::uint64_t;  // The checkpoint.
 
 // A node with a damaged replica asks the other members of the group for the state of theirs. A
 // sleeping group wakes.
 inline constexpr std::string_view kDescribeReplica = "describe-replica/1";
-struct DescribeReplicaRequest {
-  PartitionId partition;
-};
+using DescribeReplicaRequest = PartitionId;
 struct DescribeReplicaResponse {
   bool open = false;
   bool leading = false;
@@ -213,9 +192,7 @@ struct EraseObjectsRequest {
 // Asks a member of a group to check the objects of its replica, which may take hours. Answer:
 // CheckReplicaResponse.
 inline constexpr std::string_view kCheckReplica = "check-replica/1";
-struct CheckReplicaRequest {
-  PartitionId partition;
-};
+using CheckReplicaRequest = PartitionId;
 struct CheckReplicaResponse {
   objects::FsckReport objects;
   Lsn lsn;
@@ -228,9 +205,7 @@ inline constexpr std::string_view kStopCheck = "stop-check/1";
 // Answered with nothing.
 inline constexpr std::string_view kGiveUpReplica = "give-up-replica/1";
 
-struct DescribeRequest {
-  std::vector<PartitionId> partitions;
-};
+using DescribeRequest = std::vector<PartitionId>;
 // Asks any node for all that the status needs. The request is an empty DescribeRequest. Answer:
 // EncodeWholeReport() in cluster_status.h.
 inline constexpr std::string_view kDescribeNode = "describe-node/1";
@@ -313,12 +288,13 @@ namespace quorate {
 
 template <>
 struct Fields<cluster::internal::GroupMessage> {
-  static void Visit(auto& archive, auto& message) {
+  static void Visit(auto& archive, auto& sent) {
+    auto& message = sent.message;
     archive(message.partition, message.from, message.to, message.truncated, message.is_checkpoint);
     if (message.is_checkpoint) {
       archive(message.checkpoint.lsn);
     } else {
-      archive(message.durable);
+      archive(sent.durable);
     }
     archive(message.checkpoint.term, message.bytes);
   }
@@ -350,17 +326,13 @@ struct Fields<cluster::internal::TakePacksRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.partition, call.digests); }
 };
 template <>
-struct Fields<cluster::internal::BootstrapRequest> {
-  static void Visit(auto& archive, auto& call) { archive(call.repository); }
-};
-template <>
 struct Fields<cluster::internal::OpenCheckpointRequest> {
   static void Visit(auto& archive, auto& call) {
     archive(call.partition, call.ticket, call.complete);
   }
 };
 template <>
-struct Fields<cluster::internal::CheckpointFile> {
+struct Fields<objects::StoredFile> {
   static void Visit(auto& archive, auto& file) { archive(file.name, file.size); }
 };
 template <>
@@ -370,24 +342,12 @@ struct Fields<cluster::internal::OpenCheckpointResponse> {
   }
 };
 template <>
-struct Fields<cluster::internal::CompareObjectsResponse> {
+struct Fields<objects::ObjectSource::Comparison> {
   static void Visit(auto& archive, auto& answer) { archive(answer.objects, answer.names); }
 };
 template <>
 struct Fields<cluster::internal::PackObjectsRequest> {
   static void Visit(auto& archive, auto& call) { archive(call.checkpoint, call.names); }
-};
-template <>
-struct Fields<cluster::internal::PackObjectsResponse> {
-  static void Visit(auto& archive, auto& answer) { archive(answer.files); }
-};
-template <>
-struct Fields<cluster::internal::CloseCheckpointRequest> {
-  static void Visit(auto& archive, auto& call) { archive(call.checkpoint); }
-};
-template <>
-struct Fields<cluster::internal::DescribeReplicaRequest> {
-  static void Visit(auto& archive, auto& call) { archive(call.partition); }
 };
 template <>
 struct Fields<cluster::internal::DescribeReplicaResponse> {
@@ -400,10 +360,6 @@ struct Fields<cluster::internal::SleepRequest> {
   static void Visit(auto& archive, auto& call) {
     archive(call.partition, call.applied, call.close);
   }
-};
-template <>
-struct Fields<cluster::internal::DescribeRequest> {
-  static void Visit(auto& archive, auto& call) { archive(call.partitions); }
 };
 template <>
 struct Fields<cluster::internal::ShareObjectsRequest> {
@@ -428,10 +384,6 @@ struct Fields<objects::FsckReport> {
   static void Visit(auto& archive, auto& report) {
     archive(report.packs, report.objects, report.found, report.damages, report.incomplete);
   }
-};
-template <>
-struct Fields<cluster::internal::CheckReplicaRequest> {
-  static void Visit(auto& archive, auto& call) { archive(call.partition); }
 };
 template <>
 struct Fields<cluster::internal::CheckReplicaResponse> {

@@ -135,17 +135,17 @@ TEST(CallBytesTest, Names) {
 }
 
 TEST(CallBytesTest, MessagesOfGroups) {
-  GroupMessage message{.partition = PartitionId{1},
-                       .from = ReplicaId{2},
-                       .to = ReplicaId{3},
-                       .truncated = Lsn{4},
-                       .is_checkpoint = false,
-                       .checkpoint = {.lsn = Lsn{5}, .term = Term{6}},
-                       .durable = 7,
-                       .bytes = "raft"};
-  Pin(message, "01 02 03 04 00 07 06 04'raft'");
-  message.is_checkpoint = true;
-  Pin(message, "01 02 03 04 01 05 06 04'raft'");
+  GroupMessage sent{.message = {.partition = PartitionId{1},
+                                .from = ReplicaId{2},
+                                .to = ReplicaId{3},
+                                .bytes = "raft",
+                                .is_checkpoint = false,
+                                .checkpoint = {.lsn = Lsn{5}, .term = Term{6}},
+                                .truncated = Lsn{4}},
+                    .durable = 7};
+  Pin(sent, "01 02 03 04 00 07 06 04'raft'");
+  sent.message.is_checkpoint = true;
+  Pin(sent, "01 02 03 04 01 05 06 04'raft'");
 }
 
 TEST(CallBytesTest, Joining) {
@@ -179,7 +179,7 @@ TEST(CallBytesTest, Pushes) {
   Pin(CommitRequest{.partition = PartitionId{1}, .leader = ReplicaId{2}, .transaction = "txn"},
       "01 02 03'txn'");
   Pin(TakePacksRequest{.partition = PartitionId{3}, .digests = {"a", "bc"}}, "03 02 01'a' 02'bc'");
-  Pin(BootstrapRequest{.repository = "a/b"}, "03'a/b'");
+  Pin(BootstrapRequest{"a/b"}, "03'a/b'");
   Pin(DetourCall{.from = NodeId{1},
                  .to = NodeId{3},
                  .channel = 2,
@@ -240,19 +240,19 @@ TEST(CallBytesTest, TheArchive) {
 TEST(CallBytesTest, Checkpoints) {
   Pin(OpenCheckpointRequest{.partition = PartitionId{2}, .ticket = 3, .complete = true},
       "02 03 01");
-  const CheckpointFile file{.name = "f", .size = 9};
+  const objects::StoredFile file{.name = "f", .size = 9};
   Pin(
       OpenCheckpointResponse{
           .checkpoint = 2, .lsn = Lsn{3}, .term = Term{4}, .conf_state = "c", .files = {file}},
       "02 03 04 01'c' 01 01'f' 09");
-  Pin(CompareObjectsResponse{.objects = 2, .names = "n"}, "02 01'n'");
+  Pin(objects::ObjectSource::Comparison{.objects = 2, .names = "n"}, "02 01'n'");
   Pin(PackObjectsRequest{.checkpoint = 2, .names = "n"}, "02 01'n'");
-  Pin(PackObjectsResponse{.files = {file}}, "01 01'f' 09");
-  Pin(CloseCheckpointRequest{.checkpoint = 2}, "02");
+  Pin(PackObjectsResponse{file}, "01 01'f' 09");
+  Pin(CloseCheckpointRequest{2}, "02");
 }
 
 TEST(CallBytesTest, Replicas) {
-  Pin(DescribeReplicaRequest{.partition = PartitionId{2}}, "02");
+  Pin(DescribeReplicaRequest{PartitionId{2}}, "02");
   Pin(DescribeReplicaResponse{.open = true, .applied = Lsn{5}}, "01 00 00 05");
   Pin(DescribeReplicaResponse{.leading = true, .applied = Lsn{5}}, "00 01 00 05");
   Pin(DescribeReplicaResponse{.damaged = true, .applied = Lsn{5}}, "00 00 01 05");
@@ -284,7 +284,7 @@ TEST(CallBytesTest, Objects) {
   Pin(ShareLfsFilesRequest{.origin = PartitionId{2}, .fork = PartitionId{3}, .ids = {"a", "bc"}},
       "02 03 02 01'a' 02'bc'");
   Pin(EraseObjectsRequest{.partition = PartitionId{2}, .entry = Lsn{3}}, "02 03");
-  Pin(CheckReplicaRequest{.partition = PartitionId{2}}, "02");
+  Pin(CheckReplicaRequest{PartitionId{2}}, "02");
   using Kind = objects::Damage::Kind;
   const objects::FsckReport found{
       .packs = 4,
@@ -299,7 +299,7 @@ TEST(CallBytesTest, Objects) {
 }
 
 TEST(CallBytesTest, Status) {
-  Pin(DescribeRequest{.partitions = {PartitionId{3}, PartitionId{4}}}, "02 03 04");
+  Pin(DescribeRequest{PartitionId{3}, PartitionId{4}}, "02 03 04");
   const GroupReport group{.partition = PartitionId{2},
                           .leader = NodeId{3},
                           .voters = {NodeId{4}, NodeId{5}},

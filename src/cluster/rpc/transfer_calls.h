@@ -56,7 +56,7 @@ struct CompareRangesRequest {
   std::uint8_t first = 0;
   std::vector<objects::GroupedNames> ranges;
 };
-using CompareRangesResponse = std::vector<CompareObjectsResponse>;
+using CompareRangesResponse = std::vector<objects::ObjectSource::Comparison>;
 
 }  // namespace quorate::cluster::internal
 

@@ -145,8 +145,7 @@ Result<CheckReport> ReplicaChecks::Run(Repository& repository, const CheckOption
   // Before the others pass their barriers, so that each reaches `begun_at`. Without a leader the check runs all the same.
   const bool is_current = CatchUpForCheck(repository, options.cancelled);
   const txn::TransactionManager::Members members = repository.transactions().members();
-  const std::string request =
-      EncodeFields(internal::CheckReplicaRequest{.partition = repository.partition()});
+  const std::string request = EncodeFields(internal::CheckReplicaRequest{repository.partition()});
   const Lsn begun_at = repository.transactions().status().applied;
   internal::Answers others;
   if (deps_.links != nullptr) {
@@ -319,7 +318,7 @@ Result<std::string> ReplicaChecks::Ask(NodeId node, std::string_view method, Par
   if (cancelled.stop_requested()) {
     return Error(Code::kCancelled, "the check was stopped");
   }
-  const std::string request = EncodeFields(internal::CheckReplicaRequest{.partition = partition});
+  const std::string request = EncodeFields(internal::CheckReplicaRequest{partition});
   internal::Answers answer =
       internal::CallAll(*deps_.links, {node}, method, request, kCheckTimeout);
   return internal::AwaitAnswer(answer.begin()->second, env::OnStop(cancelled));
@@ -332,7 +331,7 @@ Status ReplicaChecks::WaitUntilComplete(NodeId node, PartitionId partition,
   do {
     const Result<std::string> bytes = internal::WaitForCall(
         *deps_.links, node, peer::Channel::kCalls, internal::kDescribeReplica,
-        EncodeFields(internal::DescribeReplicaRequest{.partition = partition}), kShortTimeout);
+        EncodeFields(internal::DescribeReplicaRequest{partition}), kShortTimeout);
     const auto answer =
         bytes ? DecodeFields<internal::DescribeReplicaResponse>(*bytes) : std::nullopt;
     if (answer && answer->open && !answer->damaged) {
@@ -349,17 +348,17 @@ Result<std::string> ReplicaChecks::Answer(const Call& call) {
   }
   if (call.method == internal::kStopCheck) {
     const MutexLock lock(mutex_);
-    if (const auto running = running_.find(request->partition); running != running_.end()) {
+    if (const auto running = running_.find(*request); running != running_.end()) {
       running->second.request_stop();
     }
     return std::string();
   }
   const std::shared_ptr<Repository> repository =
-      QUORATE_TRY(internal::OpenAndHold(deps_.repositories, request->partition));
+      QUORATE_TRY(internal::OpenAndHold(deps_.repositories, *request));
   if (call.method != internal::kGiveUpReplica) {
     return CheckForOthers(*repository, call.from);
   }
-  if (!WasReplacedSinceCheck(request->partition, call.from)) {
+  if (!WasReplacedSinceCheck(*request, call.from)) {
     GiveUp(*repository);
   }
   return std::string();

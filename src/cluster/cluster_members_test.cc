@@ -129,9 +129,8 @@ TEST_F(ClusterTest, AReplicaThatWasToLeaveServesWhenItLeads) {
     proto::PartitionRequest request;
     request.set_partition(partition.value);
     static_cast<void>(nodes_[0]->node->admin().TransferLeadership(partition, leader));
-    EXPECT_TRUE(internal::WaitForCall(*links->front(), NodeId{3}, peer::Channel::kCalls,
-                                      internal::kReleaseReplica, request.SerializeAsString(),
-                                      kWaitMax));
+    EXPECT_TRUE(internal::WaitForCall(*links->front(), NodeId{3}, internal::kReleaseReplica,
+                                      request.SerializeAsString(), kWaitMax));
     return nodes_[2]->Find("a").has_value();
   };
 
@@ -153,8 +152,8 @@ TEST_F(ClusterTest, ALeaderPassesTheMoveOfItsReplicaOnToItsSuccessor) {
     const Result<ClusterDescription> cluster = admin.DescribeCluster();
     if (cluster && cluster->partitions.back().learners.empty()) {
       static_cast<void>(admin.TransferLeadership(partition, NodeId{1}));
-      static_cast<void>(internal::WaitForCall(*links->back(), NodeId{1}, peer::Channel::kCalls,
-                                              internal::kMoveReplica, order, kWaitMax));
+      static_cast<void>(internal::WaitForCall(*links->back(), NodeId{1}, internal::kMoveReplica,
+                                              order, kWaitMax));
     }
     return VotersOfLast(*nodes_[1]) == std::vector{NodeId{2}, NodeId{3}, NodeId{4}};
   }));

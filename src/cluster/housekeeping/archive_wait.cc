@@ -67,8 +67,8 @@ Status ArchiveWait::AskOthers(PartitionId partition, Status refusal,
       continue;
     }
     const Result<std::string> answer =
-        internal::WaitForCall(*deps_.links, peer.node, peer::Channel::kCalls,
-                              internal::kAwaitArchived, request.SerializeAsString(), kCallTimeout);
+        internal::WaitForCall(*deps_.links, peer.node, internal::kAwaitArchived,
+                              request.SerializeAsString(), kCallTimeout);
     const auto response = internal::ParseResponse<proto::AwaitArchivedResponse>(answer);
     if (response && response->archived()) {
       return Ok();

@@ -51,9 +51,8 @@ bool RollbackFencing::Stands(NodeId reporter, bool serves) {
   std::vector<NodeId> accepting = deps_.rollback.Dispute(reporter);
   const std::size_t others = accepting.size();
   accepting.push_back(self());
-  const Result<std::string> answer =
-      internal::WaitForCall(deps_.links, reporter, peer::Channel::kCalls, internal::kFenceLearner,
-                            EncodeFields(accepting), kFenceTimeout);
+  const Result<std::string> answer = internal::WaitForCall(
+      deps_.links, reporter, internal::kFenceLearner, EncodeFields(accepting), kFenceTimeout);
   if (answer && *answer == kVotesAnswer) {
     return true;
   }

@@ -18,7 +18,7 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kTransferTimeout(10);
+constexpr std::chrono::seconds kPartitionCallTimeout(10);
 constexpr int kLfsCopiesMax = 4;  // At once. Pushes need the other threads of the pool.
 
 Error NotOpen() {
@@ -163,17 +163,24 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
 Status AskToTransferLeadership(peer::Links& links, PartitionId partition, ReplicaId leader,
                                ReplicaId to) {
   QUORATE_TRY(internal::WaitForCall(
-      links, NodeOf(leader), peer::Channel::kCalls, internal::kTransferLeadership,
+      links, NodeOf(leader), internal::kTransferLeadership,
       EncodeFields(internal::TransferLeadershipRequest{.partition = partition, .to = to}),
-      kTransferTimeout));
+      kPartitionCallTimeout));
   return Ok();
+}
+
+void SendAboutReplica(peer::Links& links, NodeId to, std::string_view method, PartitionId partition,
+                      ReplicaId replica) {
+  links.Call(to, peer::Channel::kCalls, std::string(method),
+             EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = replica}),
+             kPartitionCallTimeout, [](const Result<std::string>&) {});
 }
 
 void ReportDamage(peer::Links& links, NodeId source, PartitionId partition) {
   proto::PartitionRequest request;
   request.set_partition(partition.value);
   links.Call(source, peer::Channel::kCalls, std::string(internal::kSuspectReplica),
-             request.SerializeAsString(), kTransferTimeout, [](const Result<std::string>&) {});
+             request.SerializeAsString(), kPartitionCallTimeout, [](const Result<std::string>&) {});
 }
 
 }  // namespace quorate::cluster

@@ -18,6 +18,10 @@ void RegisterPartitionCalls(RpcServer& rpc, const NodeEnv& env, const PartitionR
 Status AskToTransferLeadership(peer::Links& links, PartitionId partition, ReplicaId leader,
                                ReplicaId to);
 
+// Makes a call whose request is a DropReplicaRequest, and ignores the answer.
+void SendAboutReplica(peer::Links& links, NodeId to, std::string_view method, PartitionId partition,
+                      ReplicaId replica);
+
 // Reports to `source` that a file of its replica has arrived damaged.
 void ReportDamage(peer::Links& links, NodeId source, PartitionId partition);
 

@@ -23,7 +23,6 @@ namespace {
 constexpr int kTicksPerCandidate = 3;
 constexpr int kCampaigns = 3;  // Then elections are slow here, and timeouts disturb them less.
 constexpr std::chrono::hours kPushTakesAtMost(1);
-constexpr std::chrono::seconds kWakeVoterTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 
 // The last entry of the candidate. Nothing: the message asks for no pre-vote.
@@ -317,11 +316,8 @@ void Partition::Campaign() {
   std::vector<NodeId> voters = NodesOf(raft_->conf().voters);
   std::erase_if(voters, [this](NodeId node) { return !options_.links->Reaches(node); });
   if (!voters.empty()) {
-    options_.links->Call(
-        voters[static_cast<std::size_t>(campaigns_left_) % voters.size()], peer::Channel::kCalls,
-        std::string(internal::kAmIRemoved),
-        EncodeFields(internal::DropReplicaRequest{.partition = options_.id, .replica = replica_}),
-        kWakeVoterTimeout, [](const Result<std::string>&) {});
+    const NodeId voter = voters[static_cast<std::size_t>(campaigns_left_) % voters.size()];
+    SendAboutReplica(*options_.links, voter, internal::kAmIRemoved, options_.id, replica_);
   }
 }
 

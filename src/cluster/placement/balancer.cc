@@ -203,7 +203,7 @@ Status Balancer::AskLeader(const LeaderMove& move) {
     return deps_.placement.MoveLeader(move.partition, move.to);
   }
   QUORATE_TRY(internal::WaitForCall(
-      deps_.links, move.from, peer::Channel::kCalls, internal::kMoveLeader,
+      deps_.links, move.from, internal::kMoveLeader,
       EncodeFields(internal::MoveLeaderRequest{.partition = move.partition, .to = move.to}),
       kBalancerTimeout));
   return Ok();

@@ -62,15 +62,11 @@ bool ChosenLeaders::StaysHere(PartitionId partition, Fitness fitness) const {
 }
 
 void ChosenLeaders::Register(RpcServer& rpc) {
-  rpc.Handle({internal::kChooseLeader}, Pool::kNone,
-             [this](const Call& call) -> Result<std::string> {
-               proto::ChosenLeader choice;
-               if (!choice.ParseFromString(call.request)) {
-                 return MalformedCall(call.method);
-               }
-               Note(PartitionId{choice.partition()}, NodeId{choice.node()});
-               return std::string();
-             });
+  rpc.HandleProto<proto::ChosenLeader>(
+      internal::kChooseLeader, Pool::kNone, [this](const auto& choice, NodeId) {
+        Note(PartitionId{choice.partition()}, NodeId{choice.node()});
+        return std::string();
+      });
 }
 
 }  // namespace quorate::cluster

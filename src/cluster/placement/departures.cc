@@ -109,8 +109,8 @@ void Departures::FinishLeaving(const NodesForReplicas& nodes) {
     }
     emptied.insert(node);
     // The leader writes nothing to a removed member, which may therefore never get the entry of its removal.
-    if (!HasMemberOfMeta(node) && internal::WaitForCall(deps_.links, node, peer::Channel::kCalls,
-                                                        internal::kRemoved, "", kCountTimeout)) {
+    if (!HasMemberOfMeta(node) &&
+        internal::WaitForCall(deps_.links, node, internal::kRemoved, "", kCountTimeout)) {
       const Status removed = deps_.nodes.SetState(node, NodeRecord::State::kRemoved);
       deps_.env.logger.Info("node removed", {{"node", node.value}, {"noted", removed.has_value()}});
     }
@@ -125,7 +125,7 @@ bool Departures::IsEmpty(NodeId node) {
     return CountReplicas(/*with_meta=*/OwesNotice()) == 0;
   }
   const Result<std::string> replicas =
-      internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCountReplicas,
+      internal::WaitForCall(deps_.links, node, internal::kCountReplicas,
                             std::string(internal::kOfRepositories), kCountTimeout);
   if (!replicas || *replicas == "0" || HasMemberOfMeta(node)) {
     return replicas && *replicas == "0";

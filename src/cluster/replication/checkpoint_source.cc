@@ -22,8 +22,13 @@ constexpr std::chrono::seconds kBarrierTimeout(20);
 constexpr int kApplyAttempts = 1000;             // Every 10 ms.
 constexpr std::chrono::seconds kWaitingMax(10);  // Without being asked again.
 
-Error Malformed() {
-  return Error(Code::kInvalidArgument, "a call about a checkpoint cannot be read");
+template <class Request>
+Result<Request> DecodeCall(std::string_view bytes) {
+  std::optional<Request> call = DecodeFields<Request>(bytes);
+  if (!call) {
+    return Error(Code::kInvalidArgument, "a call about a checkpoint cannot be read");
+  }
+  return *std::move(call);
 }
 
 // Another replica of the group was closed before this call. The barrier shows that no later leader has
@@ -44,46 +49,42 @@ Status ApplyWholeLog(Partition& partition) {
 Result<std::string> CheckpointSource::Answer(NodeId from, std::string_view method,
                                              std::string_view request) {
   if (method == internal::kOpenCheckpoint) {
-    return Open(from, request);
+    return Open(from, QUORATE_TRY(DecodeCall<internal::OpenCheckpointRequest>(request)));
   }
   if (method == internal::kCompareRanges) {
-    return CompareRanges(request);
+    return CompareRanges(QUORATE_TRY(DecodeCall<internal::CompareRangesRequest>(request)));
   }
   if (method == internal::kReadFilePiece) {
-    const auto call = DecodeFields<internal::ReadPieceRequest>(request);
-    return call ? ReadPiece(*call) : Malformed();
+    return ReadPiece(QUORATE_TRY(DecodeCall<internal::ReadPieceRequest>(request)));
   }
   if (method == internal::kPackObjects) {
-    return PackObjects(request);
+    return PackObjects(QUORATE_TRY(DecodeCall<internal::PackObjectsRequest>(request)));
   }
   if (method == internal::kCloseCheckpoint) {
-    return Close(request);
+    return Close(QUORATE_TRY(DecodeCall<internal::CloseCheckpointRequest>(request)));
   }
   return Error(Code::kInvalidArgument, fmt::format("this release does not know {}", method));
 }
 
-Result<std::string> CheckpointSource::Open(NodeId from, std::string_view request) {
-  const auto call = DecodeFields<internal::OpenCheckpointRequest>(request);
-  if (!call) {
-    return Malformed();
-  }
-  const std::shared_ptr<Partition> partition = find_(call->partition);
+Result<std::string> CheckpointSource::Open(NodeId from,
+                                           const internal::OpenCheckpointRequest& call) {
+  const std::shared_ptr<Partition> partition = find_(call.partition);
   if (partition == nullptr) {
     return Error(Code::kUnavailable, "the partition is not open here");
   }
   // A node copies a partition once at a time. If it asks again, it has lost the answer, or has given up.
   ReleaseIf([&](const Checkpoint& one) {
-    return one.from == from && one.partition->id() == call->partition;
+    return one.from == from && one.partition->id() == call.partition;
   });
   Turn turn;
   if (partition->has_objects()) {
-    turn = TakeTurn(from, call->ticket);
+    turn = TakeTurn(from, call.ticket);
     if (turn == nullptr) {
       ReleaseTurnsOfLostNodes();  // For the caller's next question.
       return EncodeFields(internal::OpenCheckpointResponse{});
     }
   }
-  if (call->complete) {
+  if (call.complete) {
     QUORATE_TRY(ApplyWholeLog(*partition));
   }
   objects::LfsStore::Hold lfs_files =
@@ -191,32 +192,20 @@ Result<std::string> CheckpointSource::ReadPiece(const internal::ReadPieceRequest
              : Error(Code::kCorruption, "an LFS file cannot be read: " + piece.error().message());
 }
 
-Result<std::string> CheckpointSource::CompareRanges(std::string_view request) {
-  const auto call = DecodeFields<internal::CompareRangesRequest>(request);
-  if (!call) {
-    return Malformed();
-  }
-  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
-  return EncodeFields(QUORATE_TRY(checkpoint->objects->Compare(call->first, call->ranges)));
+Result<std::string> CheckpointSource::CompareRanges(const internal::CompareRangesRequest& call) {
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call.checkpoint));
+  return EncodeFields(QUORATE_TRY(checkpoint->objects->Compare(call.first, call.ranges)));
 }
 
-Result<std::string> CheckpointSource::PackObjects(std::string_view request) {
-  const auto call = DecodeFields<internal::PackObjectsRequest>(request);
-  if (!call) {
-    return Malformed();
-  }
-  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call->checkpoint));
-  return EncodeFields(QUORATE_TRY(checkpoint->objects->Pack(call->names)));
+Result<std::string> CheckpointSource::PackObjects(const internal::PackObjectsRequest& call) {
+  const std::shared_ptr<Checkpoint> checkpoint = QUORATE_TRY(UseObjects(call.checkpoint));
+  return EncodeFields(QUORATE_TRY(checkpoint->objects->Pack(call.names)));
 }
 
-Result<std::string> CheckpointSource::Close(std::string_view request) {
-  const auto call = DecodeFields<internal::CloseCheckpointRequest>(request);
-  if (!call) {
-    return Malformed();
-  }
+Result<std::string> CheckpointSource::Close(std::uint64_t id) {
   decltype(checkpoints_)::node_type closed;  // Released without the mutex.
   const MutexLock lock(mutex_);
-  closed = checkpoints_.extract(*call);
+  closed = checkpoints_.extract(id);
   return std::string();
 }
 

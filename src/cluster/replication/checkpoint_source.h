@@ -87,15 +87,15 @@ class CheckpointSource {
     Turn turns = std::make_shared<int>(0);  // Each turn shares ownership of this pointer.
   };
 
-  Result<std::string> Open(NodeId from, std::string_view request);
+  Result<std::string> Open(NodeId from, const internal::OpenCheckpointRequest& call);
   template <class Condition>
   void ReleaseIf(Condition condition);
   void ReleaseTurnsOfLostNodes();
   Turn TakeTurn(NodeId from, std::uint64_t ticket);
-  Result<std::string> CompareRanges(std::string_view request);
-  Result<std::string> PackObjects(std::string_view request);
+  Result<std::string> CompareRanges(const internal::CompareRangesRequest& call);
+  Result<std::string> PackObjects(const internal::PackObjectsRequest& call);
   Result<std::string> ReadPiece(const internal::ReadPieceRequest& call);
-  Result<std::string> Close(std::string_view request);
+  Result<std::string> Close(std::uint64_t id);
   Result<std::shared_ptr<Checkpoint>> Use(std::uint64_t id);
   Result<std::shared_ptr<Checkpoint>> UseObjects(std::uint64_t id);
 

@@ -113,9 +113,8 @@ void HistoryComparison::Compare(NodeId leader,
       replica.set_term(term.value);
     }
   }
-  const auto response = internal::ParseResponse<proto::CompareResponse>(
-      internal::WaitForCall(links_, leader, peer::Channel::kCalls, internal::kCompareHistories,
-                            request.SerializeAsString(), kCompareTimeout));
+  const auto response = internal::ParseResponse<proto::CompareResponse>(internal::WaitForCall(
+      links_, leader, internal::kCompareHistories, request.SerializeAsString(), kCompareTimeout));
   if (!response) {
     return;
   }

@@ -91,7 +91,7 @@ Result<std::string> LfsHandover::Offer(NodeId voter, StorageId storage_id, const
   proto::OfferLfsFilesRequest request;
   request.set_number(storage_id.value);
   request.mutable_ids()->Add(ids.begin(), ids.end());
-  return internal::WaitForCall(deps_.links, voter, peer::Channel::kCalls, internal::kOfferLfsFiles,
+  return internal::WaitForCall(deps_.links, voter, internal::kOfferLfsFiles,
                                request.SerializeAsString(), kLfsOfferTimeout);
 }
 

@@ -7,12 +7,12 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/partition/partition.h"
+#include "cluster/partition/partition_calls.h"
 #include "cluster/rpc/wait_until_current.h"
 
 namespace quorate::cluster {
 namespace {
 
-constexpr std::chrono::seconds kNoticeTimeout(10);
 constexpr std::chrono::seconds kCurrentTimeout(2);
 constexpr std::chrono::seconds kSilenceBeforeCheckMin(3);  // A leader writes far more often.
 
@@ -69,7 +69,8 @@ void ReplicaGc::AnswerQuestions() {
     if (std::ranges::count(members.voters, question.second) +
             std::ranges::count(members.learners, question.second) ==
         0) {
-      Ask(members.leader, question.first, question.second);
+      SendAboutReplica(deps_.links, NodeOf(members.leader), internal::kAmIRemoved, question.first,
+                       question.second);
     }
     return true;
   });
@@ -97,16 +98,10 @@ void ReplicaGc::TellRemoved(const std::shared_ptr<Partition>& partition, Replica
     const Partition::Group group = partition->DescribeGroup();
     if (group.leading && group.settled && !group.members.joint() &&
         !group.members.Contains(replica)) {
-      TellRemovedNow(partition->id(), replica);
+      SendAboutReplica(deps_.links, NodeOf(replica), internal::kDropReplica, partition->id(),
+                       replica);
     }
   });
-}
-
-void ReplicaGc::TellRemovedNow(PartitionId partition, ReplicaId replica) {
-  deps_.links.Call(
-      NodeOf(replica), peer::Channel::kCalls, std::string(internal::kDropReplica),
-      EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = replica}),
-      kNoticeTimeout, [](const Result<std::string>&) {});
 }
 
 // A replica asks for no votes if it has applied its own removal, or was removed as one that learns. No member
@@ -121,16 +116,10 @@ void ReplicaGc::AskAboutRemoved() {
       continue;
     }
     for (const ReplicaId voter : members.voters) {
-      Ask(voter, partition->id(), partition->replica());
+      SendAboutReplica(deps_.links, NodeOf(voter), internal::kAmIRemoved, partition->id(),
+                       partition->replica());
     }
   }
-}
-
-void ReplicaGc::Ask(ReplicaId member, PartitionId partition, ReplicaId about) {
-  deps_.links.Call(
-      NodeOf(member), peer::Channel::kCalls, std::string(internal::kAmIRemoved),
-      EncodeFields(internal::DropReplicaRequest{.partition = partition, .replica = about}),
-      kNoticeTimeout, [](const Result<std::string>&) {});
 }
 
 // This replica was a member at the LSN of its stored configuration or before. So a descriptor from there on that does

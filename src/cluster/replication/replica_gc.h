@@ -56,8 +56,6 @@ class ReplicaGc {
 
  private:
   void TellRemoved(const std::shared_ptr<Partition>& partition, ReplicaId replica);
-  void TellRemovedNow(PartitionId partition, ReplicaId replica);
-  void Ask(ReplicaId member, PartitionId partition, ReplicaId about);
   void OnAsked(const internal::DropReplicaRequest& asked);
   void DropReplica(const internal::DropReplicaRequest& removed);
 

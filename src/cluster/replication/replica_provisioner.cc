@@ -25,18 +25,10 @@ namespace {
 
 constexpr int kOpeningsMax = 2;
 constexpr int kCopiesMax = 2;
-constexpr std::chrono::seconds kGoneNoticeTimeout(10);
 constexpr std::chrono::seconds kPauseAfterDamage(10);
 constexpr std::chrono::minutes kRelativesFollowWithin(1);
 constexpr std::size_t kPieceBytes = 1 << 20;
 constexpr std::size_t kRelativesUsedMax = 8;
-
-void NotifySender(peer::Links& links, std::string_view method, const raft::Message& message) {
-  links.Call(NodeOf(message.from), peer::Channel::kCalls, std::string(method),
-             EncodeFields(internal::DropReplicaRequest{.partition = message.partition,
-                                                       .replica = message.to}),
-             kGoneNoticeTimeout, [](const Result<std::string>&) {});
-}
 
 // A person may need what is set aside.
 void FlushForSettingAside(const PartitionRegistry& registry, PartitionId partition) {
@@ -122,7 +114,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
   const auto removed = logs.FindTombstone(storage_id);
   if (!stored && removed && *removed && **removed == replica) {
     // It may not come back, because it has forgotten its votes.
-    NotifySender(deps_.links, internal::kReplicaIsGone, message);
+    SendAboutReplica(deps_.links, NodeOf(from), internal::kReplicaIsGone, partition, replica);
     return nullptr;
   }
   if ((!stored && stored.error().code() != Code::kNotFound) || !removed ||
@@ -139,7 +131,7 @@ std::function<void()> ReplicaProvisioner::Open(const raft::Message& message) {
     return nullptr;
   }
   if (!deps_.lagging.MayCopy(partition)) {
-    NotifySender(deps_.links, internal::kNoRoomForReplica, message);
+    SendAboutReplica(deps_.links, NodeOf(from), internal::kNoRoomForReplica, partition, replica);
   }
   return [this, partition, replica, from] {
     if (TakeTurnOfFamily(partition, NodeOf(from))) {

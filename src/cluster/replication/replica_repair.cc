@@ -50,7 +50,7 @@ Status ReplicaRepair::Poll() {
 std::optional<internal::DescribeReplicaResponse> AskForState(peer::Links& links, NodeId node,
                                                              PartitionId partition) {
   const Result<std::string> answer = internal::WaitForCall(
-      links, node, peer::Channel::kCalls, internal::kDescribeReplica,
+      links, node, internal::kDescribeReplica,
       EncodeFields(internal::DescribeReplicaRequest{partition}), kDescribeTimeout);
   return answer ? DecodeFields<internal::DescribeReplicaResponse>(*answer) : std::nullopt;
 }

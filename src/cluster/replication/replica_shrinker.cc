@@ -44,7 +44,7 @@ std::optional<std::pair<ReplicaId, proto::ReplicaMeasure>> MeasureLeaderOf(
       continue;
     }
     auto measure = internal::ParseResponse<proto::ReplicaMeasure>(
-        internal::WaitForCall(links, NodeOf(voter), peer::Channel::kCalls, internal::kMeasureLeader,
+        internal::WaitForCall(links, NodeOf(voter), internal::kMeasureLeader,
                               request.SerializeAsString(), kMeasureTimeout));
     if (measure) {
       return std::pair(voter, *std::move(measure));

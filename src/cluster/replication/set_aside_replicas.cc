@@ -227,9 +227,9 @@ bool SetAsideReplicas::HasNothingMore(StorageId storage_id, NodeId voter) {
   }
   const Result<proto::FindChangesResponse> response =
       voter == self() ? FindChanges(deps_.repositories, request)
-                      : internal::ParseResponse<proto::FindChangesResponse>(internal::WaitForCall(
-                            deps_.links, voter, peer::Channel::kCalls, internal::kFindChanges,
-                            request.SerializeAsString(), kKeptDataTimeout));
+                      : internal::ParseResponse<proto::FindChangesResponse>(
+                            internal::WaitForCall(deps_.links, voter, internal::kFindChanges,
+                                                  request.SerializeAsString(), kKeptDataTimeout));
   if (!response || response->lacking().empty()) {
     return response.has_value();
   }
@@ -280,9 +280,8 @@ Result<std::size_t> SetAsideReplicas::Discard(NodeId node) {
   if (node == self()) {
     return DiscardHere();
   }
-  return QUORATE_TRY(internal::ParseResponse<proto::DiscardResponse>(
-                         internal::WaitForCall(deps_.links, node, peer::Channel::kCalls,
-                                               internal::kDiscardKept, "", kKeptDataTimeout)))
+  return QUORATE_TRY(internal::ParseResponse<proto::DiscardResponse>(internal::WaitForCall(
+                         deps_.links, node, internal::kDiscardKept, "", kKeptDataTimeout)))
       .replicas();
 }
 

@@ -149,9 +149,9 @@ Result<bool> GroupDeletion::CommitAt(NodeId node, PartitionId partition) {
   }
   proto::PartitionRequest request;
   request.set_partition(partition.value);
-  return QUORATE_TRY(internal::ParseResponse<proto::DeleteResponse>(internal::WaitForCall(
-                         deps_.links, node, peer::Channel::kCalls, internal::kDeleteInGroup,
-                         request.SerializeAsString(), kCallTimeout)))
+  return QUORATE_TRY(internal::ParseResponse<proto::DeleteResponse>(
+                         internal::WaitForCall(deps_.links, node, internal::kDeleteInGroup,
+                                               request.SerializeAsString(), kCallTimeout)))
       .has_replica();
 }
 

@@ -14,11 +14,11 @@
 namespace quorate::cluster::internal {
 
 // Calls one node, and blocks until the call has ended.
-inline Result<std::string> WaitForCall(peer::Links& links, NodeId to, peer::Channel channel,
-                                       std::string_view method, std::string request,
-                                       std::chrono::milliseconds timeout) {
+inline Result<std::string> WaitForCall(peer::Links& links, NodeId to, std::string_view method,
+                                       std::string request, std::chrono::milliseconds timeout) {
   return env::Await<Result<std::string>>([&](auto done) {
-    links.Call(to, channel, std::string(method), std::move(request), timeout, std::move(done));
+    links.Call(to, peer::Channel::kCalls, std::string(method), std::move(request), timeout,
+               std::move(done));
   });
 }
 

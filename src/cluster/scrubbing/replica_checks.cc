@@ -330,7 +330,7 @@ Status ReplicaChecks::WaitUntilComplete(NodeId node, PartitionId partition,
       {.pause = kPollPause, .timeout = kReplacedWithin, .cancelled = env::OnStop(cancelled)});
   do {
     const Result<std::string> bytes = internal::WaitForCall(
-        *deps_.links, node, peer::Channel::kCalls, internal::kDescribeReplica,
+        *deps_.links, node, internal::kDescribeReplica,
         EncodeFields(internal::DescribeReplicaRequest{partition}), kShortTimeout);
     const auto answer =
         bytes ? DecodeFields<internal::DescribeReplicaResponse>(*bytes) : std::nullopt;

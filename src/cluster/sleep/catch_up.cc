@@ -116,9 +116,8 @@ Status CatchUp::Compare(NodeId node, const Logs& logs, std::set<PartitionId>& di
       log.set_partition(next->first.value);
       log.set_last(next->second.value);
     }
-    const Result<std::string> answer =
-        internal::WaitForCall(deps_.links, node, peer::Channel::kCalls, internal::kCompareLogs,
-                              request.SerializeAsString(), kCompareTimeout);
+    const Result<std::string> answer = internal::WaitForCall(
+        deps_.links, node, internal::kCompareLogs, request.SerializeAsString(), kCompareTimeout);
     const auto response = QUORATE_TRY(internal::ParseResponse<proto::CompareLogsResponse>(answer));
     for (const std::uint64_t partition : response.different()) {
       different.insert(PartitionId{partition});

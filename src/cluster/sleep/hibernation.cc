@@ -74,8 +74,7 @@ void Hibernation::Evict() {
         leader == self()
             ? TrySleep(id, unused_since, internal::kSleepEarly)
             : deps_.links.Reaches(leader) &&
-                  internal::WaitForCall(deps_.links, leader, peer::Channel::kCalls,
-                                        internal::kAskForSleep,
+                  internal::WaitForCall(deps_.links, leader, internal::kAskForSleep,
                                         EncodeFields(internal::SleepRequest{
                                             .partition = partition->id(), .applied = {}}),
                                         kSleepTimeout)

@@ -373,9 +373,8 @@ Status Node::Impl::OpenRepositories() {
   };
   unsynced_ = std::make_unique<UnsyncedPartitions>(*stores_->store);
   syncer_ = std::make_unique<ObjectSyncer>(
-      ObjectSyncerOptions{
-          .volumes = volumes_, .interval = options_.sync_interval, .bytes = options_.sync_bytes},
-      env_, partitions, *unsynced_);
+      ObjectSyncerOptions{.volumes = volumes_, .interval = options_.sync_interval}, env_,
+      partitions, *unsynced_);
   housekeeping_ = std::make_unique<Housekeeping>(Housekeeping::Deps{
       .env = env_,
       .archive = archive_,
@@ -390,29 +389,36 @@ Status Node::Impl::OpenRepositories() {
                                                                         .records = *records_,
                                                                         .registry = registry_,
                                                                         .catalog = *catalog_});
+  PartitionOptions of_all{
+      .id = {},
+      .log_mode = options_.log_mode,
+      .objects = options_.objects,
+      .transactions = TransactionOptionsOfRepositories(),
+      .on_appended = [this](std::size_t bytes) { syncer_->NoteAppended(bytes); },
+      .spare_bytes = [this] { return guard_.Spare(); },
+      .spare_bytes_in_need = [this] { return guard_.LastSpareInNeed(); },
+      .byte_limits = [this](PartitionId id) { return quotas_->LimitsOf(id); },
+      .may_use_reserve =
+          [this](PartitionId id) {
+            return (others_ == nullptr ? guard_.LastSpareInNeed()
+                                       : others_->services().lagging().SpaceForCopy(id)) > 0;
+          },
+      .links = others_ == nullptr ? nullptr : others_->links(),
+      .durable = [this] { return others_->durable(); },
+      .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); },
+      .on_finding = [this](
+                        StorageId storage_id, Finding finding,
+                        std::string_view reason) { scrubber_->Note(storage_id, finding, reason); },
+      .registry = &registry_};
   repositories_ = std::make_unique<Repositories>(
       RepositoriesOptions{
-          .log_mode = options_.log_mode,
-          .objects = options_.objects,
-          .transactions = TransactionOptionsOfRepositories(),
+          .partition = std::move(of_all),
           .open_max = options_.open_partitions_max,
           .openings_max = options_.openings_max,
-          .on_appended = [this](std::size_t bytes) { syncer_->NoteAppended(bytes); },
-          .spare_bytes = [this] { return guard_.Spare(); },
-          .spare_bytes_in_need = [this] { return guard_.LastSpareInNeed(); },
-          .byte_limits = [this](PartitionId id) { return quotas_->LimitsOf(id); },
-          .may_use_reserve =
-              [this](PartitionId id) {
-                return (others_ == nullptr ? guard_.LastSpareInNeed()
-                                           : others_->services().lagging().SpaceForCopy(id)) > 0;
-              },
           .newest_hook = [this] { return access_.NewestHookTime(); },
           .on_changed = [this](PartitionId id) { changed_->Add(id); },
           .on_leaving = [this](PartitionId id) { released_packs_->NoteLeaving(id); },
           .on_replaced = [this] { MarkVolumes(); },
-          .links = others_ == nullptr ? nullptr : others_->links(),
-          .durable = [this] { return others_->durable(); },
-          .registry = &registry_,
           .choose_members =
               [this] {
                 return others_ == nullptr ? std::vector<ReplicaId>()
@@ -421,11 +427,6 @@ Status Node::Impl::OpenRepositories() {
           .bootstrap_on_peers =
               [this](const std::string& name, const CatalogRecord& record, Callback<> done) {
                 others_->services().notices().BootstrapOnPeers(name, record, std::move(done));
-              },
-          .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); },
-          .on_finding =
-              [this](StorageId storage_id, Finding finding, std::string_view reason) {
-                scrubber_->Note(storage_id, finding, reason);
               }},
       env_, stores_, *data_, *records_, *catalog_, *unsynced_, volumes_);
   scanner_.OnDeleted([this](PartitionId id) { registry_.Forget(id); });

@@ -134,10 +134,8 @@ struct NodeOptions {
   int openings_max = 1;
   std::chrono::nanoseconds idle_close_after = std::chrono::minutes(5);
 
-  // Applied objects are synced after this time or after this many bytes of log, so that the logs
-  // can be truncated.
+  // Applied objects are synced after this time at the latest, so that the logs can be truncated.
   std::chrono::nanoseconds sync_interval = std::chrono::seconds(5);
-  std::size_t sync_bytes = 64 << 20;
 };
 
 }  // namespace quorate::cluster

@@ -294,7 +294,7 @@ void Repositories::StartOpening(std::string name, const CatalogRecord& record, W
     if (!opened) {
       // A repository that should be there is not: that is damage, whatever it is called below.
       Error why = std::move(opened).error();
-      if (why.code() == Code::kNotFound && options_.links != nullptr) {
+      if (why.code() == Code::kNotFound && options_.partition.links != nullptr) {
         Settle(record.partition, internal::NoReplicaHere());
         return;
       }
@@ -356,45 +356,27 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
     std::move(done)(std::move(used).error());
     return;
   }
-  Partition::Open({.id = record.partition,
-                   .storage_id = storage_id,
-                   .log_mode = options_.log_mode,
-                   .root = data_.partition(storage_id),
-                   .format = record.format,
-                   .objects = options_.objects,
-                   .transactions = options_.transactions,
-                   .on_appended = options_.on_appended,
-                   .spare_bytes = options_.spare_bytes,
-                   .spare_bytes_in_need = options_.spare_bytes_in_need,
-                   .byte_limits = options_.byte_limits,
-                   .may_use_reserve = options_.may_use_reserve,
-                   .may_quiesce = true,
-                   .installed = unsynced_.Take(storage_id),
-                   .links = options_.links,
-                   .durable = options_.durable,
-                   .on_behind = options_.on_behind,
-                   .on_finding = options_.on_finding,
-                   .list_relatives =
-                       [this, id = record.partition] {
-                         const auto exists = [this](const std::string& folder) {
-                           return env_.files.Exists(folder);
-                         };
-                         return FindFamilyFolders(
-                             id, catalog_, records_, data_,
+  const PartitionId id = record.partition;
+  PartitionOptions options = options_.partition;
+  options.id = id;
+  options.storage_id = storage_id;
+  options.root = data_.partition(storage_id);
+  options.format = record.format;
+  options.may_quiesce = true;
+  options.installed = unsynced_.Take(storage_id);
+  options.list_relatives = [this, id] {
+    const auto exists = [this](const std::string& folder) { return env_.files.Exists(folder); };
+    return FindFamilyFolders(id, catalog_, records_, data_,
                              {.count = kRelativesSharedWithMax, .is_useful = exists});
-                       },
-                   .list_packs_lost_by_relatives =
-                       [this, id = record.partition] {
-                         return ListPacksLostByRelatives(id, catalog_, records_, data_,
-                                                         *stores_->store, env_.files);
-                       },
-                   .has_absent_relative =
-                       [this, id = record.partition] {
-                         return HasAbsentRelative(id, catalog_, records_, data_, env_.files);
-                       },
-                   .registry = options_.registry,
-                   .give_up = give_up_.get_token()},
-                  env_, stores_, std::move(done));
+  };
+  options.list_packs_lost_by_relatives = [this, id] {
+    return ListPacksLostByRelatives(id, catalog_, records_, data_, *stores_->store, env_.files);
+  };
+  options.has_absent_relative = [this, id] {
+    return HasAbsentRelative(id, catalog_, records_, data_, env_.files);
+  };
+  options.give_up = give_up_.get_token();
+  Partition::Open(std::move(options), env_, stores_, std::move(done));
 }
 
 // Opening or creating is through.

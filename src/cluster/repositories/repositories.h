@@ -41,18 +41,12 @@
 namespace quorate::cluster {
 
 struct RepositoriesOptions {
-  LogMode log_mode = LogMode::kRaft;
-  objects::ObjectStoreOptions objects{};
-  txn::TransactionManagerOptions transactions{};
+  // The options that all partitions share. OpenPartition() adds those of the replica.
+  PartitionOptions partition;
   std::size_t open_max = 4096;
   int openings_max = 1;  // See NodeOptions::openings_max.
   // The limit of waiting callers for one repository. Further callers get kResourceExhausted.
   std::size_t waiters_max = 10'000;
-  std::function<void(std::size_t)> on_appended{};                         // See PartitionOptions.
-  std::function<std::uint64_t()> spare_bytes{};                           // See PartitionOptions.
-  std::function<std::uint64_t()> spare_bytes_in_need{};                   // See PartitionOptions.
-  std::function<std::vector<txn::ByteLimit>(PartitionId)> byte_limits{};  // See PartitionOptions.
-  std::function<bool(PartitionId)> may_use_reserve{};                     // See PartitionOptions.
   // Returns the value for kAfterHooksKey. If it returns 0, the key is not written.
   std::function<std::int64_t()> newest_hook{};
   // Called before a replica is opened, and after it was closed.
@@ -62,10 +56,6 @@ struct RepositoriesOptions {
   // Called before data is removed that a copy has replaced. May block.
   std::function<void()> on_replaced = [] {};
 
-  // The links to the other nodes of the cluster. If they are null, the node stands alone.
-  peer::Links* links = nullptr;
-  std::function<std::uint64_t()> durable{};  // See PartitionOptions.
-  PartitionRegistry* registry = nullptr;
   // Chooses the first members of a new group, which include this node. An empty result means this
   // node alone.
   std::function<std::vector<ReplicaId>()> choose_members{};
@@ -74,8 +64,6 @@ struct RepositoriesOptions {
   // them.
   std::function<void(const std::string& name, const CatalogRecord& record, Callback<> done)>
       bootstrap_on_peers{};
-  std::function<void(PartitionId id, ReplicaId leader)> on_behind{};  // See PartitionOptions.
-  OnFinding on_finding{};
 };
 
 // Safe from any thread.

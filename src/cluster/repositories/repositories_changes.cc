@@ -42,8 +42,7 @@ Status StageCreation(const std::string& name, const CatalogRecord& record,
     QUORATE_TRY(
         transaction.StageKey(std::string(kHeadChoiceKey), std::nullopt, std::string(kHeadIsOpen)));
   }
-  if (const std::int64_t newest_hook = setup.newest_hook ? setup.newest_hook() : 0;
-      newest_hook > 0) {
+  if (const std::int64_t newest_hook = setup.newest_hook(); newest_hook > 0) {
     std::string time;
     AppendBigEndian64(time, static_cast<std::uint64_t>(newest_hook));
     QUORATE_TRY(transaction.StageKey(std::string(kAfterHooksKey), std::nullopt, std::move(time)));
@@ -151,7 +150,7 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     std::ranges::transform(options.members, std::back_inserter(record.first_members),
                            FirstReplicaId);
     std::ranges::sort(record.first_members);
-  } else if (options_.choose_members) {
+  } else {
     record.first_members = options_.choose_members();
     if (!ReachesMost(record.first_members)) {
       ChooseAgain(name, std::move(record), rules);
@@ -163,7 +162,8 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
 
 bool Repositories::ReachesMost(const std::vector<ReplicaId>& members) const {
   const auto is_reached = [this](ReplicaId member) {
-    return NodeOf(member) == records_.identity()->node || options_.links->Reaches(NodeOf(member));
+    return NodeOf(member) == records_.identity()->node ||
+           options_.partition.links->Reaches(NodeOf(member));
   };
   return members.size() < 2 || 2 * std::ranges::count_if(members, is_reached) > std::ssize(members);
 }
@@ -239,7 +239,7 @@ void Repositories::ContinueCreating(std::string name, const CatalogRecord& recor
     return;
   }
   QUORATE_FAULT("cluster.create_after_bootstrap");
-  if (record.first_members.size() < 2 || !options_.bootstrap_on_peers) {
+  if (record.first_members.size() < 2) {
     OpenNew(std::move(name), record, creation);
     return;
   }

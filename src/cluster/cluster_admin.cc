@@ -88,6 +88,16 @@ Result<ClusterServices*> ClusterAdmin::FindServices() const {
   return &impl_->others()->services();
 }
 
+std::vector<NodeId> ClusterAdmin::ListOthers() const {
+  std::vector<NodeId> nodes;
+  for (const NodeDescription& node : impl_->membership_->DescribeNodes()) {
+    if (node.id != impl_->id()) {
+      nodes.push_back(node.id);
+    }
+  }
+  return nodes;
+}
+
 Status ClusterAdmin::TransferLeadership(PartitionId partition, NodeId to) {
   QUORATE_TRY(impl_->TransferLeadership(partition, to));
   impl_->others()->services().chosen_leaders().Choose(partition, to);
@@ -156,21 +166,15 @@ Result<std::string> ClusterAdmin::BeginRecovery(std::vector<NodeId> survivors,
   return impl_->recovery().Begin(std::move(survivors), choices);
 }
 
-std::map<NodeId, Result<RecoveryReport>> Node::Impl::DescribeRecovery() {
+std::map<NodeId, Result<RecoveryReport>> ClusterAdmin::DescribeRecovery() const {
   constexpr std::chrono::seconds kTimeout(3);
   std::map<NodeId, Result<RecoveryReport>> reports;
-  reports.emplace(id(), ReportRecovery(*records_, *data_, *catalog_));
-  if (others_ == nullptr) {
+  reports.emplace(impl_->id(), ReportRecovery(*impl_->records_, *impl_->data_, *impl_->catalog_));
+  if (impl_->others() == nullptr) {
     return reports;
   }
-  std::vector<NodeId> nodes;
-  for (const NodeDescription& node : others_->services().ListNodes()) {
-    if (node.id != id()) {
-      nodes.push_back(node.id);
-    }
-  }
-  for (auto& [node, answer] :
-       internal::CallAll(*others_->links(), nodes, internal::kDescribeRecovery, "", kTimeout)) {
+  for (auto& [node, answer] : internal::CallAll(*impl_->links(), ListOthers(),
+                                                internal::kDescribeRecovery, "", kTimeout)) {
     const Result<std::string> bytes = answer.get();
     if (auto report = bytes ? DecodeFields<RecoveryReport>(*bytes) : std::nullopt) {
       reports.emplace(node, *std::move(report));
@@ -180,10 +184,6 @@ std::map<NodeId, Result<RecoveryReport>> Node::Impl::DescribeRecovery() {
     }
   }
   return reports;
-}
-
-std::map<NodeId, Result<RecoveryReport>> ClusterAdmin::DescribeRecovery() const {
-  return impl_->DescribeRecovery();
 }
 
 Result<FinalizeReport> ClusterAdmin::Finalize() {
@@ -201,7 +201,7 @@ Result<FinalizeReport> ClusterAdmin::Finalize() {
 void ClusterAdmin::DescribeProcess(NodeId node,
                                    Callback<std::optional<ProcessDescription>> done) const {
   constexpr std::chrono::seconds kTimeout(3);
-  peer::Links* const links = impl_->others() == nullptr ? nullptr : impl_->others()->links();
+  peer::Links* const links = impl_->links();
   if (links == nullptr) {
     std::move(done)(std::nullopt);
     return;
@@ -217,32 +217,19 @@ void ClusterAdmin::SetProbe(ProbeTopic topic,
   impl_->probe().Set(topic, std::move(probe));
 }
 
-std::map<NodeId, Result<std::string>> Node::Impl::ProbeAll(ProbeTopic topic) {
-  std::string salt;
-  AppendBigEndian64(salt, env_.random.Next());
-  AppendBigEndian64(salt, env_.random.Next());
-  if (others_ == nullptr) {
-    return probe_.AskAll(topic, id(), {id()}, nullptr, salt);
-  }
-  std::vector<NodeId> nodes = {id()};
-  for (const NodeDescription& node : others_->services().ListNodes()) {
-    if (node.id != id()) {
-      nodes.push_back(node.id);
-    }
-  }
-  return probe_.AskAll(topic, id(), nodes, others_->links(), salt);
-}
-
 std::map<NodeId, Result<std::string>> ClusterAdmin::ProbeAll(ProbeTopic topic) const {
-  return impl_->ProbeAll(topic);
+  std::string salt;
+  AppendBigEndian64(salt, impl_->env_.random.Next());
+  AppendBigEndian64(salt, impl_->env_.random.Next());
+  std::vector<NodeId> nodes = ListOthers();
+  nodes.push_back(impl_->id());
+  return Probe(topic, nodes, salt);
 }
 
 std::map<NodeId, Result<std::string>> ClusterAdmin::Probe(ProbeTopic topic,
                                                           const std::vector<NodeId>& nodes,
                                                           const std::string& question) const {
-  OtherNodes* const others = impl_->others();
-  return impl_->probe().AskAll(topic, impl_->id(), nodes,
-                               others != nullptr ? others->links() : nullptr, question);
+  return impl_->probe().AskAll(topic, impl_->id(), nodes, impl_->links(), question);
 }
 
 Result<ClusterDescription> ClusterAdmin::DescribeCluster() const {

@@ -111,6 +111,7 @@ class ClusterAdmin {
 
  private:
   Result<ClusterServices*> FindServices() const;
+  std::vector<NodeId> ListOthers() const;
 
   Node::Impl* impl_;
 };

@@ -99,14 +99,14 @@ Status Joiner::JoinIfNecessary(std::uint64_t incarnation) {
   if (const auto again = deps_.records.rejoining(); again && (Rejoins() || !HasMeta())) {
     std::vector<std::string> others = again->addresses;
     others.insert(others.end(), deps_.options.join.begin(), deps_.options.join.end());
-    QUORATE_TRY(Join(others, again->incarnation, deps_.options.cancelled));
+    QUORATE_TRY(Join(others, again->incarnation));
   } else if (deps_.records.recovery() && !HasMeta()) {
     std::vector<std::string> survivors = deps_.records.recovery()->addresses;
     survivors.insert(survivors.end(), deps_.options.join.begin(), deps_.options.join.end());
-    QUORATE_TRY(Join(survivors, incarnation, deps_.options.cancelled));
+    QUORATE_TRY(Join(survivors, incarnation));
   } else if (joining && !deps_.options.join.empty()) {
     QUORATE_TRY(known ? Ok() : CheckCanBeReached(deps_.identity.peer_address()));
-    QUORATE_TRY(Join(deps_.options.join, incarnation, deps_.options.cancelled));
+    QUORATE_TRY(Join(deps_.options.join, incarnation));
   }
   return Ok();
 }
@@ -117,8 +117,7 @@ bool Joiner::HasMeta() const {
 
 // Repeated with the same incarnation until it succeeds, so that a lost answer makes no second node. A
 // node that has an id already keeps it.
-Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t incarnation,
-                    const std::function<bool()>& cancelled) {
+Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t incarnation) {
   InitRequest* const init = deps_.records.identity() ? nullptr : deps_.options.init;
   const std::chrono::nanoseconds begun = deps_.env.clock.Monotonic();
   for (;;) {
@@ -142,7 +141,7 @@ Status Joiner::Join(const std::vector<std::string>& addresses, std::uint64_t inc
       init->Answer(allowed.error());
     }
     QUORATE_TRY(deps_.options.on_waiting());
-    if (cancelled()) {
+    if (deps_.options.cancelled()) {
       return Error(Code::kCancelled, "the node is stopping");
     }
     if (Rejoins() && deps_.env.clock.Monotonic() - begun > kRejoinTimeout) {

@@ -73,8 +73,7 @@ class Joiner {
   void HeedRefusals();
 
  private:
-  Status Join(const std::vector<std::string>& addresses, std::uint64_t incarnation,
-              const std::function<bool()>& cancelled);
+  Status Join(const std::vector<std::string>& addresses, std::uint64_t incarnation);
   Result<bool> AskAll(const std::vector<std::string>& entries, std::uint64_t incarnation,
                       JoinRound& round);
   Result<std::optional<Error>> Ask(const std::string& address, std::uint64_t incarnation);

@@ -177,7 +177,7 @@ Status Node::Impl::OpenRecovery() {
       .stores = *stores_,
       .data = options_.data_directory,
       .records = *records_,
-      .links = [this] { return others_ == nullptr ? nullptr : others_->links(); },
+      .links = [this] { return links(); },
       .available = [this]() -> Result<std::set<PartitionId>> {
         std::set<PartitionId> available;
         for (const PartitionDescription& partition : QUORATE_TRY(DescribeCluster()).partitions) {
@@ -279,8 +279,7 @@ Status Node::Impl::OpenVersion() {
       .epoch = HexEncode(cluster_id()),
       .tick = options_.running_time_tick,
       .ages_data = [this] { return version_.in_use() >= kVersionOfRunningTime; }});
-  QUORATE_TRY(version_.Load(id(), meta_->transactions(), *running_time_,
-                            others_ == nullptr ? nullptr : others_->links()));
+  QUORATE_TRY(version_.Load(id(), meta_->transactions(), *running_time_, links()));
   if (!data_->bootstrapped() && id() == NodeId{1} && !meta_->has_others()) {
     QUORATE_TRY(version_.Require(version_.own()));
   }
@@ -299,7 +298,7 @@ Status Node::Impl::StartMeta() {
        .transactions = {.window = options_.transactions.window,
                         .log_bytes_kept = kMetaLogFactor * options_.transactions.log_bytes_kept,
                         .pace = TransactionOptionsOfRepositories().pace},
-       .links = others_ == nullptr ? nullptr : others_->links(),
+       .links = links(),
        .durable = [this] { return others_->durable(); },
        .on_behind = [this](PartitionId,
                            ReplicaId leader) { others_->meta_copier().MetaBehind(leader); },
@@ -403,7 +402,7 @@ Status Node::Impl::OpenRepositories() {
             return (others_ == nullptr ? guard_.LastSpareInNeed()
                                        : others_->services().lagging().SpaceForCopy(id)) > 0;
           },
-      .links = others_ == nullptr ? nullptr : others_->links(),
+      .links = links(),
       .durable = [this] { return others_->durable(); },
       .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); },
       .on_finding = [this](
@@ -441,7 +440,7 @@ Status Node::Impl::OpenRepositories() {
                    .registry = registry_,
                    .repositories = *repositories_,
                    .queues = queues_,
-                   .links = others_ == nullptr ? nullptr : others_->links(),
+                   .links = links(),
                    .period = std::min<std::chrono::nanoseconds>(2 * options_.sync_interval,
                                                                 std::chrono::seconds(10))});
   unfinished_ = std::make_unique<UnfinishedNames>(
@@ -457,16 +456,15 @@ Status Node::Impl::OpenRepositories() {
                         .store = *stores_->store,
                         .repositories = *repositories_,
                         .self = id(),
-                        .links = others_ == nullptr ? nullptr : others_->links(),
+                        .links = links(),
                         .has_slow_disk = [this](NodeId node) {
                           return others_->services().health().Of(node).HasBadDisk();
                         }});
-  archive_wait_ = std::make_unique<ArchiveWait>(
-      ArchiveWait::Deps{.archive = archive_,
-                        .catalog = *catalog_,
-                        .repositories = *repositories_,
-                        .meta = meta_->transactions(),
-                        .links = others_ == nullptr ? nullptr : others_->links()});
+  archive_wait_ = std::make_unique<ArchiveWait>(ArchiveWait::Deps{.archive = archive_,
+                                                                  .catalog = *catalog_,
+                                                                  .repositories = *repositories_,
+                                                                  .meta = meta_->transactions(),
+                                                                  .links = links()});
   upkeep_sweep_ = std::make_unique<UpkeepSweep>(UpkeepSweep::Deps{.options = options_,
                                                                   .env = env_,
                                                                   .data = *data_,
@@ -480,7 +478,7 @@ Status Node::Impl::OpenRepositories() {
       .repositories = *repositories_,
       .self = id(),
       .views = data_->views(),
-      .links = others_ == nullptr ? nullptr : others_->links(),
+      .links = links(),
       .is_removed = [this](NodeId node) { return others_->IsRemoved(node); },
       .forget_answers = [this] { object_tasks_->ForgetCopies(); },
       .verdict_on = [this](PartitionId id) { return scrubber_->VerdictOn(id); },

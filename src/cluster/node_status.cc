@@ -133,8 +133,8 @@ std::vector<PartitionDescription> Node::Impl::DescribeEach(
   return all;
 }
 
-Result<std::vector<PartitionDescription>> Node::Impl::DescribePartitions() const {
-  return DescribeEach(ListPartitionIds(*catalog_));
+Result<std::vector<PartitionDescription>> ClusterAdmin::DescribePartitions() const {
+  return impl_->DescribeEach(ListPartitionIds(*impl_->catalog_));
 }
 
 NodeReport Node::Impl::Report() const {
@@ -302,21 +302,12 @@ Result<ClusterDescription> Node::Impl::DescribeCluster() const {
   return DescribeClusterWith(ListPartitionIds(*catalog_));
 }
 
-Result<PartitionPage> Node::Impl::DescribePartitionsAfter(PartitionId after,
-                                                          std::size_t count) const {
-  const std::vector<PartitionId> ids = ListPartitionIds(*catalog_, after, count);
-  ClusterDescription cluster = QUORATE_TRY(DescribeClusterWith(ids));
-  return PartitionPage{.partitions = std::move(cluster.partitions),
-                       .next = ids.size() == count ? std::optional(ids.back()) : std::nullopt};
-}
-
 Result<PartitionPage> ClusterAdmin::DescribePartitionsAfter(PartitionId after,
                                                             std::size_t count) const {
-  return impl_->DescribePartitionsAfter(after, count);
-}
-
-Result<std::vector<PartitionDescription>> ClusterAdmin::DescribePartitions() const {
-  return impl_->DescribePartitions();
+  const std::vector<PartitionId> ids = ListPartitionIds(*impl_->catalog_, after, count);
+  ClusterDescription cluster = QUORATE_TRY(impl_->DescribeClusterWith(ids));
+  return PartitionPage{.partitions = std::move(cluster.partitions),
+                       .next = ids.size() == count ? std::optional(ids.back()) : std::nullopt};
 }
 
 }  // namespace quorate::cluster

@@ -82,23 +82,22 @@ class Node::Impl {
   NodeId id() const { return records_->identity()->node; }
   std::string cluster_id() const { return records_->identity()->cluster; }
   OtherNodes* others() { return others_.get(); }
+  // Returns null for a node that always stands alone.
+  peer::Links* links() const { return others_ == nullptr ? nullptr : others_->links(); }
   Status TransferLeadership(PartitionId id, NodeId to);
   Status TransferElsewhere(PartitionId id, NodeId to);
   ClusterVersion& version() { return version_; }
 
   LiveRecovery& recovery() { return *recovery_; }
-  std::map<NodeId, Result<RecoveryReport>> DescribeRecovery();
 
   ProcessProbe& probe() { return probe_; }
-  std::map<NodeId, Result<std::string>> ProbeAll(ProbeTopic topic);
 
-  Result<std::vector<PartitionDescription>> DescribePartitions() const;
   Result<ClusterDescription> DescribeCluster() const;
-  Result<PartitionPage> DescribePartitionsAfter(PartitionId after, std::size_t count) const;
   ClusterDescription SummarizeLocally() const;
   Result<ClusterDescription> SummarizeCluster(std::size_t listed) const;
 
  private:
+  friend class ClusterAdmin;
   friend class Node;
 
   void MakeParts();

@@ -137,10 +137,6 @@ std::optional<nanoseconds> NodeHealth::FullAt(NodeId node) const {
   return since ? std::optional(deps_.clock.Monotonic() - *since) : std::nullopt;
 }
 
-bool NodeHealth::IsAnyOtherFull() const {
-  return table_->IsAnyFull();
-}
-
 std::size_t NodeHealth::CountOthersWithFastLogs() const {
   return static_cast<std::size_t>(
       std::ranges::count(table_->ListReports(), false, &HealthReport::slow_log));

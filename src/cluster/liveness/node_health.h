@@ -67,7 +67,6 @@ class NodeHealth {
   // without a pause. They return nullopt if the disks have space.
   std::optional<std::chrono::nanoseconds> FullHere() const;
   std::optional<std::chrono::nanoseconds> FullAt(NodeId node) const;
-  bool IsAnyOtherFull() const;
   // Counts the other nodes that have lately reported that their log is not slow.
   std::size_t CountOthersWithFastLogs() const;
 

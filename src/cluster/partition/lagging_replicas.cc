@@ -226,7 +226,7 @@ std::size_t LaggingReplicas::CountOthersWithSpace(const std::vector<ReplicaId>& 
 }
 
 Status LaggingReplicas::CheckMajorityHasSpace(const txn::TransactionManager& group) const {
-  if (!deps_.health.IsAnyOtherFull()) {
+  if (!deps_.health.table().IsAnyFull()) {
     return Ok();
   }
   const std::vector<ReplicaId> voters = group.members().voters;

@@ -20,6 +20,7 @@
 // opened again.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -305,7 +306,9 @@ class TransactionManager final : private log::StateMachine,
     ReplicaId leader;  // 0 if unknown.
     std::vector<ReplicaId> voters;
     std::vector<ReplicaId> learners;
-  };
+
+bool Contains(ReplicaId replica) const { return std::ranges::count(voters, replica) + std::ranges::count(learners, replica) > 0; }
+};
   // Any thread.
   Members members() const;
 

@@ -19,6 +19,7 @@
 #include "peer/links.h"
 #include "raft/transport.h"
 #include "txn/peers.h"
+#include "txn/transaction_manager.h"
 
 namespace quorate::objects {
 class ObjectStore;
@@ -31,11 +32,7 @@ class TransferWindows;
 
 class GroupLink final : public raft::Transport, public txn::Peers {
  public:
-  struct Members {
-    ReplicaId leader;  // The leader is 0 if it is unknown.
-    std::vector<ReplicaId> voters;
-    std::vector<ReplicaId> learners;
-  };
+  using Members = txn::TransactionManager::Members;
 
   // Runs a task with the replica's objects while the link is alive. The task may block. It gets
   // null if the replica is stopping.

@@ -92,8 +92,7 @@ bool LaggingReplicas::IsNeeded(const Partition& partition) const {
   const bool others_suffice = CountOthersWithSpace(members.voters) > members.voters.size() / 2 &&
                               Find(partition.id()).needed_until <= deps_.clock.Monotonic();
   // While a vote is exchanged, the former voters need a majority too.
-  const bool is_outgoing = std::ranges::count(members.voters, partition.replica()) == 0 &&
-                           std::ranges::count(members.learners, partition.replica()) == 0;
+  const bool is_outgoing = !members.Contains(partition.replica());
   return members.leader == partition.replica() || is_outgoing ||
          (!others_suffice && !QUORATE_INJECTED(injected_bugs, always_rest));
 }

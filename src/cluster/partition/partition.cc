@@ -283,10 +283,7 @@ std::unique_ptr<raft::Replica> Partition::MakeReplica() {
   options.testing.fixed_timeouts = injected_bugs.fixed_timeouts;
 #endif
   if (options_.links != nullptr) {
-    const auto members = [this] {
-      txn::TransactionManager::Members now = transactions_->members();
-      return GroupLink::Members{now.leader, std::move(now.voters), std::move(now.learners)};
-    };
+    const auto members = [this] { return transactions_->members(); };
     link_ = std::make_unique<GroupLink>(options_.id, replica_, *options_.links, *stores_->windows,
                                         std::bind_front(&Partition::PostWithObjects, this), members,
                                         options_.durable,

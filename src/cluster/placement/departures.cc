@@ -19,10 +19,7 @@ constexpr std::chrono::seconds kCountTimeout(10);
 constexpr std::chrono::seconds kRestartTakes(10);
 
 bool IsMember(const Partition& partition) {
-  const txn::TransactionManager::Members members = partition.transactions().members();
-  return std::ranges::count(members.voters, partition.replica()) +
-             std::ranges::count(members.learners, partition.replica()) >
-         0;
+  return partition.transactions().members().Contains(partition.replica());
 }
 
 bool MayHaveLfsFiles(const Partition& partition) {

@@ -66,9 +66,7 @@ void ReplicaGc::AnswerQuestions() {
       return false;
     }
     // The replica may not know the leader, which has joined in its place.
-    if (std::ranges::count(members.voters, question.second) +
-            std::ranges::count(members.learners, question.second) ==
-        0) {
+    if (!members.Contains(question.second)) {
       SendAboutReplica(deps_.links, NodeOf(members.leader), internal::kAmIRemoved, question.first,
                        question.second);
     }
@@ -81,12 +79,8 @@ void ReplicaGc::AnswerQuestions() {
 // Only the leader knows for certain: it has applied every change of the members that came before its
 // term, and a replica that was added since has heard from nobody else.
 void ReplicaGc::TellRemoved(const std::shared_ptr<Partition>& partition, ReplicaId replica) {
-  if (!partition->transactions().status().leading) {
-    return;
-  }
-  const txn::TransactionManager::Members members = partition->transactions().members();
-  if (std::ranges::count(members.voters, replica) > 0 ||
-      std::ranges::count(members.learners, replica) > 0) {
+  if (!partition->transactions().status().leading ||
+      partition->transactions().members().Contains(replica)) {
     return;
   }
   deps_.tasks.Post(deps_.env.remote, [this, partition, replica] {

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -38,24 +37,28 @@ std::uint64_t TakeNumber(std::string_view& text) {
 }  // namespace
 
 struct ManualMoves::Record {
+  PartitionId partition;
   MemberMove move;
   std::chrono::seconds at;  // Since 1970.
   std::string stored;       // As it was read.
 };
 
-Status ManualMoves::ForEach(const std::function<void(PartitionId, const Record&)>& use) const {
-  const txn::Snapshot snapshot = QUORATE_TRY(meta_.LocalSnapshot());
-  return snapshot.ForEachKey(kKeys, [&use](std::string_view key, std::string_view value) {
+// If the records cannot be read now, the next round reads them.
+std::vector<ManualMoves::Record> ManualMoves::Read() const {
+  std::vector<Record> records;
+  const auto add = [&records](std::string_view key, std::string_view value) {
     key.remove_prefix(kKeys.size());
-    const PartitionId partition{TakeNumber(key)};
-    std::string stored(value);
-    const NodeId from{TakeNumber(value)};
-    const NodeId to{TakeNumber(value)};
-    use(partition, {.move = {.from = from, .to = to},
-                    .at = std::chrono::seconds(TakeNumber(value)),
-                    .stored = std::move(stored)});
+    Record& record = records.emplace_back();
+    record.stored = value;
+    record.partition = PartitionId{TakeNumber(key)};
+    record.move.from = NodeId{TakeNumber(value)};
+    record.move.to = NodeId{TakeNumber(value)};
+    record.at = std::chrono::seconds(TakeNumber(value));
     return true;
-  });
+  };
+  const Result<txn::Snapshot> snapshot = meta_.LocalSnapshot();
+  static_cast<void>(snapshot && snapshot->ForEachKey(kKeys, add));
+  return records;
 }
 
 bool ManualMoves::IsOld(const Record& record) const {
@@ -69,47 +72,38 @@ Status ManualMoves::Order(PartitionId partition, const MemberMove& move) {
   }));
 }
 
-// If they cannot be read now, the next round does it.
 ManualMoves::Moves ManualMoves::List() const {
   Moves moves;
-  static_cast<void>(ForEach([this, &moves](PartitionId partition, const Record& record) {
+  for (const Record& record : Read()) {
     if (!IsOld(record)) {
-      moves.emplace(partition, record.move);
+      moves.emplace(record.partition, record.move);
     }
-  }));
+  }
   return moves;
 }
 
-void ManualMoves::Replace(PartitionId partition, const Record& record,
-                          std::optional<std::string> value) {
+void ManualMoves::Replace(const Record& record, std::optional<std::string> value) {
   static_cast<void>(
       txn::RunTransaction(meta_, txn::OneAttempt(), [&](txn::Transaction& transaction) {
-        return transaction.StageKey(KeyOf(partition), std::optional(record.stored),
+        return transaction.StageKey(KeyOf(record.partition), std::optional(record.stored),
                                     std::move(value));
       }));
 }
 
 void ManualMoves::End(const std::vector<PartitionId>& ended, const Moves& moves) {
-  std::vector<std::pair<PartitionId, Record>> records;
-  static_cast<void>(ForEach([&](PartitionId partition, const Record& record) {
-    if (std::ranges::count(ended, partition) > 0 && moves.at(partition) == record.move) {
-      records.emplace_back(partition, record);
+  for (const Record& record : Read()) {
+    if (std::ranges::count(ended, record.partition) > 0 &&
+        moves.at(record.partition) == record.move) {
+      Replace(record, ValueOf(kEndedMove, record.at));
     }
-  }));
-  for (const auto& [partition, record] : records) {
-    Replace(partition, record, ValueOf(kEndedMove, record.at));
   }
 }
 
 void ManualMoves::Forget() {
-  std::vector<std::pair<PartitionId, Record>> old;
-  static_cast<void>(ForEach([this, &old](PartitionId partition, const Record& record) {
+  for (const Record& record : Read()) {
     if (IsOld(record)) {
-      old.emplace_back(partition, record);
+      Replace(record, std::nullopt);
     }
-  }));
-  for (const auto& [partition, record] : old) {
-    Replace(partition, record, std::nullopt);
   }
 }
 

@@ -7,7 +7,6 @@
 // Safe from any thread.
 #pragma once
 
-#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -52,11 +51,11 @@ class ManualMoves {
  private:
   struct Record;
 
-  Status ForEach(const std::function<void(PartitionId, const Record&)>& use) const;
+  std::vector<Record> Read() const;
   bool IsOld(const Record& record) const;
   // Replaces the record by `value`, or removes it if `value` is `nullopt`. A newer order stays as
   // it is.
-  void Replace(PartitionId partition, const Record& record, std::optional<std::string> value);
+  void Replace(const Record& record, std::optional<std::string> value);
 
   txn::TransactionManager& meta_;
   const env::WallClock& clock_;

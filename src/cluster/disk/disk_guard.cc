@@ -7,13 +7,12 @@
 namespace quorate::cluster {
 
 Status DiskGuard::Check() const {
-  return CheckFree(options_.reserve);
+  return CheckFree(reserve_);
 }
 
 Status DiskGuard::CheckInNeed(std::uint64_t bytes) const {
-  const env::FreeSpace& reserve = options_.reserve;
   return CheckFree(
-      {.bytes = std::min(reserve.bytes, reserve.bytes / 2 + bytes), .files = reserve.files / 2});
+      {.bytes = std::min(reserve_.bytes, reserve_.bytes / 2 + bytes), .files = reserve_.files / 2});
 }
 
 Status DiskGuard::CheckFree(env::FreeSpace needed) const {
@@ -40,12 +39,12 @@ std::uint64_t DiskGuard::Spare() const {
 
 std::uint64_t DiskGuard::LastSpare() const {
   const std::uint64_t free = bytes_;
-  return free > options_.reserve.bytes ? free - options_.reserve.bytes : 0;
+  return free > reserve_.bytes ? free - reserve_.bytes : 0;
 }
 
 std::uint64_t DiskGuard::LastSpareInNeed() const {
   const std::uint64_t free = bytes_;
-  return free - std::min(free, options_.reserve.bytes / 2);
+  return free - std::min(free, reserve_.bytes / 2);
 }
 
 env::FreeSpace DiskGuard::FindFullest() const {
@@ -57,9 +56,10 @@ env::FreeSpace DiskGuard::FindFullest() const {
 }
 
 bool DiskGuard::TimeToSample() const {
+  constexpr std::chrono::nanoseconds kSampleAgeMax = std::chrono::milliseconds(200);
   const std::int64_t now = clock_.Monotonic().count();
   std::int64_t last = sampled_at_;
-  const bool fresh = last != kNever && now - last < options_.sample_age_max.count();
+  const bool fresh = last != kNever && now - last < kSampleAgeMax.count();
   return !fresh && sampled_at_.compare_exchange_strong(last, now);
 }
 

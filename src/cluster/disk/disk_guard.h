@@ -17,19 +17,14 @@
 
 namespace quorate::cluster {
 
-struct DiskGuardOptions {
-  // The space that is kept free on each file system.
-  env::FreeSpace reserve{.bytes = 0, .files = 0};
-  std::chrono::nanoseconds sample_age_max = std::chrono::milliseconds(200);
-};
-
 // Safe from any thread.
 class DiskGuard {
  public:
-  // The references outlive the DiskGuard.
-  DiskGuard(DiskGuardOptions options, const Volumes& volumes, const env::Clock& clock,
+  // `reserve` is the space that is kept free on each file system. The references outlive the
+  // DiskGuard.
+  DiskGuard(env::FreeSpace reserve, const Volumes& volumes, const env::Clock& clock,
             env::Metrics& metrics)
-      : options_(options), volumes_(volumes), clock_(clock), metrics_(metrics) {}
+      : reserve_(reserve), volumes_(volumes), clock_(clock), metrics_(metrics) {}
 
   // Fails with kResourceExhausted ("disk is almost full: ...") if a file system has less than the
   // reserve. It succeeds again as soon as there is space, and also if the system does not know how
@@ -59,7 +54,7 @@ class DiskGuard {
   Status CheckFree(env::FreeSpace needed) const;
   bool TimeToSample() const;
 
-  const DiskGuardOptions options_;
+  const env::FreeSpace reserve_;
   const Volumes& volumes_;
   const env::Clock& clock_;
   env::Metrics& metrics_;

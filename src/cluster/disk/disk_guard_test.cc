@@ -33,7 +33,7 @@ class DiskGuardTest : public testing::Test {
   env::FakeMetrics metrics_;
   env::FakeMounts disks_;
   Volumes volumes_{disks_};
-  const DiskGuard guard_{{.reserve = {.bytes = 64 << 20, .files = 1000}}, volumes_, env_, metrics_};
+  const DiskGuard guard_{{.bytes = 64 << 20, .files = 1000}, volumes_, env_, metrics_};
 };
 
 TEST_F(DiskGuardTest, RefusesBelowTheReserveAndWorksAgainWithSpace) {

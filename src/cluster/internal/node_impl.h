@@ -62,8 +62,8 @@ class Node::Impl {
         files_(TimeFiles(env.files, disk_times_)),
         env_(env.WithFiles(*files_)),
         volumes_(env_.mounts, disk_times_.get()),
-        guard_({.reserve = {.bytes = options_.free_bytes_min, .files = options_.free_files_min}},
-               volumes_, env_.clock, env_.metrics),
+        guard_({.bytes = options_.free_bytes_min, .files = options_.free_files_min}, volumes_,
+               env_.clock, env_.metrics),
         version_(options_.version, env_.wall, env_.logger,
                  [this](std::uint32_t version) { UseVersion(version); }) {}
 

@@ -40,7 +40,7 @@ TEST(NodeHealthTest, ASlowWriteOfTheLogIsNoticedBeforeItEnds) {
   env::FakeMounts mounts;
   env::FakeMetrics metrics;
   const Volumes volumes(mounts);
-  const DiskGuard guard({}, volumes, env, metrics);
+  const DiskGuard guard({.bytes = 0, .files = 0}, volumes, env, metrics);
   peer::MemoryNetwork network(env, env, env);
   const auto links = network.NewLinks(
       {.cluster = "c", .node = NodeId{1}, .peer_address = "a:1", .http_address = {}},
@@ -65,7 +65,7 @@ TEST(NodeHealthTest, ASlowAnswerCountsAndShowsNoDifferenceOfClocks) {
   env::FakeMounts mounts;
   env::FakeMetrics metrics;
   const Volumes volumes(mounts);
-  const DiskGuard guard({}, volumes, env, metrics);
+  const DiskGuard guard({.bytes = 0, .files = 0}, volumes, env, metrics);
   peer::MemoryNetwork network(env, env, env);
   const peer::Handlers handlers{
       .on_message = [](NodeId, const std::string&) {},

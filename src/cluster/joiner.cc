@@ -252,13 +252,7 @@ Status Joiner::NoteJoined(const NodeIdentity& identity) {
   if (!Rejoins()) {
     return deps_.records.SaveIdentity(identity);
   }
-  std::set<StorageId> storage_ids;
-  for (const StorageId storage_id : QUORATE_TRY(deps_.stores.logs->StorageIds())) {
-    storage_ids.insert(storage_id);
-  }
-  for (const StorageId storage_id : QUORATE_TRY(deps_.data.PartitionDirectories())) {
-    storage_ids.insert(storage_id);
-  }
+  const auto storage_ids = QUORATE_TRY(deps_.data.ListStorageIds(*deps_.stores.logs));
   // Find the newest storage id of each partition. The start removes the data that is neither in use
   // nor set aside.
   std::map<PartitionId, StorageId> newest;

@@ -521,13 +521,7 @@ Status Node::Impl::OpenRepositories() {
 
 // Removes data under storage ids that are not in use: copies that were cut off, and what they replaced.
 Status Node::Impl::DropLeftovers() {
-  std::set<StorageId> storage_ids;
-  for (const StorageId storage_id : QUORATE_TRY(stores_->logs->StorageIds())) {
-    storage_ids.insert(storage_id);
-  }
-  for (const StorageId storage_id : QUORATE_TRY(data_->PartitionDirectories())) {
-    storage_ids.insert(storage_id);
-  }
+  std::set<StorageId> storage_ids = QUORATE_TRY(data_->ListStorageIds(*stores_->logs));
   for (const StorageId damaged : records_->SetAside()) {
     storage_ids.erase(damaged);  // ReplicaRepair deletes them.
   }
@@ -546,13 +540,11 @@ Status Node::Impl::DropLeftovers() {
 Status Node::Impl::DropStrays() {
   strays_dropped_ = true;
   std::set<PartitionId> stray;
-  const auto add = [&](StorageId storage_id) {
+  for (const StorageId storage_id : QUORATE_TRY(data_->ListStorageIds(*stores_->logs))) {
     if (!records_->FindUnchosen(storage_id)) {
       stray.insert(PartitionOf(storage_id));
     }
-  };
-  std::ranges::for_each(QUORATE_TRY(stores_->logs->StorageIds()), add);
-  std::ranges::for_each(QUORATE_TRY(data_->PartitionDirectories()), add);
+  }
   // After that: a replica has data only when the catalog names its partition.
   std::set<PartitionId> known = {kMetaPartition};
   for (const auto& [name, record] : catalog_->List()) {

@@ -236,6 +236,14 @@ Result<std::vector<StorageId>> DataDirectory::PartitionDirectories() const {
   return ids;
 }
 
+Result<std::set<StorageId>> DataDirectory::ListStorageIds(const log::LogStore& logs) const {
+  const std::vector<StorageId> with_log = QUORATE_TRY(logs.StorageIds());
+  const std::vector<StorageId> with_folder = QUORATE_TRY(PartitionDirectories());
+  std::set<StorageId> all(with_log.begin(), with_log.end());
+  all.insert(with_folder.begin(), with_folder.end());
+  return all;
+}
+
 Result<std::vector<std::string>> DataDirectory::Places() const {
   std::vector<std::string> places = {path_, partitions()};
   if (files_.Exists(database())) {

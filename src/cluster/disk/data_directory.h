@@ -23,6 +23,7 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "env/file_system.h"
+#include "log/log_store.h"
 
 namespace quorate::cluster {
 
@@ -88,6 +89,8 @@ class DataDirectory {
 
   // Returns the storage ids that have a directory, in ascending order. Blocks.
   Result<std::vector<StorageId>> PartitionDirectories() const;
+  // Returns the storage ids that have a folder here or a log in `logs`.
+  Result<std::set<StorageId>> ListStorageIds(const log::LogStore& logs) const;
   Status RemovePartition(StorageId id);
 
   // Renames the folder of a replica that a recovery did not choose, so that no release mistakes it

@@ -51,15 +51,9 @@ std::string EncodeFindings(const ReplicaFindings& findings) {
   if (findings.checked) {
     message.set_checked_unix_micros(*findings.checked);
   }
-  for (const PartitionId partition : findings.damaged) {
-    message.add_damaged(partition.value);
-  }
-  for (const PartitionId partition : findings.kept) {
-    message.add_kept(partition.value);
-  }
-  for (const PartitionId partition : findings.disputed) {
-    message.add_disputed(partition.value);
-  }
+  internal::AddIds(findings.damaged, message.mutable_damaged());
+  internal::AddIds(findings.kept, message.mutable_kept());
+  internal::AddIds(findings.disputed, message.mutable_disputed());
   return message.SerializeAsString();
 }
 
@@ -72,15 +66,9 @@ std::optional<ReplicaFindings> DecodeFindings(const Result<std::string>& answer)
   if (message->has_checked_unix_micros()) {
     findings.checked = message->checked_unix_micros();
   }
-  for (const std::uint64_t partition : message->damaged()) {
-    findings.damaged.push_back(PartitionId{partition});
-  }
-  for (const std::uint64_t partition : message->kept()) {
-    findings.kept.push_back(PartitionId{partition});
-  }
-  for (const std::uint64_t partition : message->disputed()) {
-    findings.disputed.push_back(PartitionId{partition});
-  }
+  findings.damaged = internal::ReadIds<PartitionId>(message->damaged());
+  findings.kept = internal::ReadIds<PartitionId>(message->kept());
+  findings.disputed = internal::ReadIds<PartitionId>(message->disputed());
   return findings;
 }
 

@@ -149,9 +149,7 @@ Result<std::string> Node::Impl::AnswerIrregularGroups(Lsn position) const {
     return Error(Code::kUnavailable, "the irregular groups cannot be listed now");
   }
   groups.merge(*irregular);
-  for (const PartitionId group : groups) {
-    answer.add_partitions(group.value);
-  }
+  internal::AddIds(groups, answer.mutable_partitions());
   return answer.SerializeAsString();
 }
 

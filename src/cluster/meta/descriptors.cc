@@ -6,6 +6,7 @@
 #include <charconv>
 #include <utility>
 
+#include "cluster/rpc/proto_calls.h"
 #include "proto/cluster.pb.h"
 #include "txn/run_transaction.h"
 
@@ -27,12 +28,8 @@ std::optional<GroupDescriptor> Descriptors::Decode(const std::string& value) con
     return std::nullopt;
   }
   GroupDescriptor descriptor{.epoch = Lsn{message.epoch()}};
-  for (const std::uint64_t voter : message.voters()) {
-    descriptor.voters.push_back(ReplicaId{voter});
-  }
-  for (const std::uint64_t learner : message.learners()) {
-    descriptor.learners.push_back(ReplicaId{learner});
-  }
+  descriptor.voters = internal::ReadIds<ReplicaId>(message.voters());
+  descriptor.learners = internal::ReadIds<ReplicaId>(message.learners());
   return descriptor;
 }
 
@@ -40,12 +37,8 @@ std::string Descriptors::Encode(const GroupDescriptor& descriptor) const {
   proto::GroupDescriptor message;
   message.set_cluster(cluster_);
   message.set_epoch(descriptor.epoch.value);
-  for (const ReplicaId voter : descriptor.voters) {
-    message.add_voters(voter.value);
-  }
-  for (const ReplicaId learner : descriptor.learners) {
-    message.add_learners(learner.value);
-  }
+  internal::AddIds(descriptor.voters, message.mutable_voters());
+  internal::AddIds(descriptor.learners, message.mutable_learners());
   return message.SerializeAsString();
 }
 

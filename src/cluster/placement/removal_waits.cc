@@ -223,9 +223,7 @@ proto::RemovalReport RemovalWaits::Report(NodeId leaving) const {
     return report;
   }
   const Departures::Remains remains = deps_.departures.ListRemains();
-  for (const PartitionId partition : remains.replicas) {
-    report.add_replicas(partition.value);
-  }
+  internal::AddIds(remains.replicas, report.mutable_replicas());
   for (const StorageId storage_id : remains.lfs_folders) {
     SetRemovalNote(*report.add_lfs_folders(), PartitionOf(storage_id),
                    deps_.data.partition(storage_id) + "/lfs");

@@ -1,8 +1,10 @@
 // The calls between nodes whose messages are in proto/cluster.proto. calls.h has the older ones.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/result.h"
 
@@ -21,6 +23,21 @@ Result<Response> ParseResponse(const Result<std::string>& answer) {
     return Error(Code::kInternal, "the answer of another node cannot be read");
   }
   return response;
+}
+
+// These two functions convert between ids and a repeated field of a message.
+void AddIds(const auto& ids, auto* field) {
+  for (const auto id : ids) {
+    field->Add(id.value);
+  }
+}
+template <class Id>
+std::vector<Id> ReadIds(const auto& field) {
+  std::vector<Id> ids;
+  for (const std::uint64_t value : field) {
+    ids.push_back(Id{value});
+  }
+  return ids;
 }
 
 // Answered with nothing, once the node has applied what the meta partition had committed before the call.

@@ -158,12 +158,12 @@ Result<RoomForecast> ClusterAdmin::ForecastRoom(NodeId without, std::size_t repl
 }
 
 Result<std::vector<std::string>> ClusterAdmin::AskForRecovery() {
-  return impl_->recovery().Ask();
+  return impl_->recovery_->Ask();
 }
 
 Result<std::string> ClusterAdmin::BeginRecovery(std::vector<NodeId> survivors,
                                                 const std::vector<HistoryChoice>& choices) {
-  return impl_->recovery().Begin(std::move(survivors), choices);
+  return impl_->recovery_->Begin(std::move(survivors), choices);
 }
 
 std::map<NodeId, Result<RecoveryReport>> ClusterAdmin::DescribeRecovery() const {
@@ -187,7 +187,7 @@ std::map<NodeId, Result<RecoveryReport>> ClusterAdmin::DescribeRecovery() const 
 }
 
 Result<FinalizeReport> ClusterAdmin::Finalize() {
-  ClusterVersion& version = impl_->version();
+  ClusterVersion& version = impl_->version_;
   const std::uint32_t before = version.in_use();
   QUORATE_TRY(version.Adopt(version.own()));
   if (OtherNodes* const others = impl_->others()) {
@@ -214,7 +214,7 @@ void ClusterAdmin::DescribeProcess(NodeId node,
 
 void ClusterAdmin::SetProbe(ProbeTopic topic,
                             std::function<std::string(const std::string& salt)> probe) {
-  impl_->probe().Set(topic, std::move(probe));
+  impl_->probe_.Set(topic, std::move(probe));
 }
 
 std::map<NodeId, Result<std::string>> ClusterAdmin::ProbeAll(ProbeTopic topic) const {
@@ -229,7 +229,7 @@ std::map<NodeId, Result<std::string>> ClusterAdmin::ProbeAll(ProbeTopic topic) c
 std::map<NodeId, Result<std::string>> ClusterAdmin::Probe(ProbeTopic topic,
                                                           const std::vector<NodeId>& nodes,
                                                           const std::string& question) const {
-  return impl_->probe().AskAll(topic, impl_->id(), nodes, impl_->links(), question);
+  return impl_->probe_.AskAll(topic, impl_->id(), nodes, impl_->links(), question);
 }
 
 Result<ClusterDescription> ClusterAdmin::DescribeCluster() const {

@@ -86,11 +86,6 @@ class Node::Impl {
   peer::Links* links() const { return others_ == nullptr ? nullptr : others_->links(); }
   Status TransferLeadership(PartitionId id, NodeId to);
   Status TransferElsewhere(PartitionId id, NodeId to);
-  ClusterVersion& version() { return version_; }
-
-  LiveRecovery& recovery() { return *recovery_; }
-
-  ProcessProbe& probe() { return probe_; }
 
   Result<ClusterDescription> DescribeCluster() const;
   ClusterDescription SummarizeLocally() const;

@@ -21,10 +21,6 @@ namespace {
 constexpr std::chrono::seconds kGroupSurveyTimeout(10);
 constexpr std::ptrdiff_t kSurveyedInOneCall = 5000;
 
-bool Has(const std::vector<NodeId>& nodes, NodeId node) {
-  return std::ranges::find(nodes, node) != nodes.end();
-}
-
 // "1, 2 and 3", or "none".
 std::string ListOf(std::vector<NodeId> nodes) {
   std::ranges::sort(nodes);
@@ -63,7 +59,7 @@ SurveyedGroup ReportOpen(Partition& partition) {
 std::vector<NodeId> DecidingNodes(const consensus::ConfState& members) {
   std::vector<NodeId> nodes = NodesOf(members.voters);
   for (const NodeId node : NodesOf(members.voters_outgoing)) {
-    if (!Has(nodes, node)) {
+    if (std::ranges::count(nodes, node) == 0) {
       nodes.push_back(node);
     }
   }
@@ -90,7 +86,7 @@ void MergeReports(std::vector<SurveyedGroup> reports, Groups& groups) {
 Status CheckCanLose(const SurveyedGroup& report, const std::string& group, NodeId node,
                     const std::vector<NodeId>& alive) {
   std::vector<NodeId> live = report.voters;
-  std::erase_if(live, [&alive](NodeId voter) { return !Has(alive, voter); });
+  std::erase_if(live, [&alive](NodeId voter) { return std::ranges::count(alive, voter) == 0; });
   if (!report.HasMember(node) || live.size() > report.voters.size() / 2) {
     return Ok();
   }

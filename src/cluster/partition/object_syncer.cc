@@ -29,14 +29,12 @@ void ObjectSyncer::Start() {
 
 void ObjectSyncer::ArmTimer() {
   if (!stopping_) {
-    timer_ = env_.timers.After(options_.interval, *strand_, [this] { RunTimed(); });
+    timer_ = env_.timers.After(options_.interval, *strand_, [this] {
+      strand_->AssertCurrent();
+      Sync();
+      ArmTimer();
+    });
   }
-}
-
-void ObjectSyncer::RunTimed() {
-  strand_->AssertCurrent();
-  Sync();
-  ArmTimer();
 }
 
 void ObjectSyncer::NoteAppended(std::size_t bytes) {

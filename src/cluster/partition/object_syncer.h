@@ -55,7 +55,6 @@ class ObjectSyncer {
 
  private:
   void ArmTimer() QUORATE_REQUIRES(*strand_);
-  void RunTimed();
   void Sync() QUORATE_REQUIRES(*strand_);
 
   const ObjectSyncerOptions options_;

@@ -79,9 +79,8 @@ NodesForReplicas SortOutDrained(const GroupState& group, NodesForReplicas nodes)
                                ? drained.size()
                                : nodes.replicas - std::min(nodes.replicas, nodes.usable.size());
   const auto is_member = [&group](NodeId node) {
-    const auto lives_there = [node](ReplicaId replica) { return NodeOf(replica) == node; };
-    return std::ranges::any_of(group.members.voters, lives_there) ||
-           std::ranges::any_of(group.members.learners, lives_there);
+    return std::ranges::count(group.members.voters, node, NodeOf) > 0 ||
+           std::ranges::count(group.members.learners, node, NodeOf) > 0;
   };
   SortByRank(drained, group.partition.value);
   std::stable_partition(drained.begin(), drained.end(), is_member);
@@ -346,12 +345,11 @@ class Planner {
   std::optional<NodeId> FreeNode() const {
     std::vector<NodeId> free = nodes_.usable;
     std::erase_if(free, [this](NodeId node) {
-      const auto lives_there = [node](ReplicaId replica) { return NodeOf(replica) == node; };
       const auto weight = weights_.find(node);
       const bool fits = meta_ || weight == weights_.end() || weight->second > 0;
       return !fits || std::ranges::count(group_.without_room, node) > 0 ||
-             std::ranges::any_of(good_voters_, lives_there) ||
-             std::ranges::any_of(good_learners_, lives_there);
+             std::ranges::count(good_voters_, node, NodeOf) > 0 ||
+             std::ranges::count(good_learners_, node, NodeOf) > 0;
     });
     LeaveOutTakeovers(free);
     SortByRank(free, SaltOf(group_), weights_);

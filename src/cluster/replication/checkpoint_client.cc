@@ -120,7 +120,9 @@ Result<std::string> CheckpointClient::Ask(std::string_view method, const Call& c
 Result<std::string> CheckpointClient::RepeatWhileLost(
     const std::function<Result<std::string>()>& attempt, milliseconds lost_max) {
   while (true) {
-    QUORATE_TRY(CheckCancelled());
+    if (cancelled_ && cancelled_()) {
+      return Error(Code::kCancelled, "the copy of a partition was cancelled");
+    }
     Result<std::string> answer = attempt();
     const std::chrono::nanoseconds now = clock_.Monotonic();
     lost_since_ = IsLostCall(answer) ? std::optional(lost_since_.value_or(now)) : std::nullopt;
@@ -129,12 +131,6 @@ Result<std::string> CheckpointClient::RepeatWhileLost(
     }
     env::Sleep(kPause);
   }
-}
-
-Status CheckpointClient::CheckCancelled() const {
-  return cancelled_ && cancelled_()
-             ? Status(Error(Code::kCancelled, "the copy of a partition was cancelled"))
-             : Ok();
 }
 
 }  // namespace quorate::cluster

@@ -78,7 +78,6 @@ class CheckpointClient final : public objects::ObjectSource {
   Result<std::string> Ask(std::string_view method, const Call& call,
                           std::chrono::milliseconds timeout,
                           std::chrono::milliseconds lost_max = kLostMax);
-  Status CheckCancelled() const;
 
   peer::Links& links_;
   TransferWindows& windows_;

@@ -87,7 +87,7 @@ Status Node::Impl::Open() {
   if (!meta_->has_others()) {
     // No other node changes the catalog, so it is complete.
     QUORATE_TRY(DropStrays());
-    QUORATE_TRY(repositories_->Recover());
+    repositories_->Recover();
     access_.Confirm();
   } else {
     ConfirmAccess();

@@ -63,7 +63,7 @@ class OtherNodes {
   std::shared_ptr<const txn::Pace> pace() const { return pace_; }
   // Returns RollbackDetector::durable().
   std::uint64_t durable() const { return rollback_.durable(); }
-  // Implements RepositoriesOptions::on_behind.
+  // Implements PartitionOptions::on_behind.
   void Behind(PartitionId partition, ReplicaId leader);
   // Implements Catalog::Observer::renamed.
   void Renamed(PartitionId partition);

@@ -15,13 +15,6 @@ namespace {
 
 constexpr std::size_t kClosestRelatives = 32;
 
-Result<std::optional<objects::Inventory>> LoadInventory(StorageId storage_id,
-                                                        const kv::Store& store,
-                                                        env::FileSystem& files,
-                                                        const std::string& root) {
-  return InventoryRecord::Load(QUORATE_TRY(txn::Snapshot::Take(storage_id, store)), files, root);
-}
-
 }  // namespace
 
 std::vector<std::string> FindFamilyFolders(PartitionId partition, const Catalog& catalog,
@@ -63,7 +56,8 @@ std::set<std::string> ListPacksLostByRelatives(PartitionId partition, const Cata
   for (const PartitionId relative : catalog.ListFamily(partition, kClosestRelatives)) {
     const StorageId storage_id = records.StoredAs(relative);
     const std::string root = data.partition(storage_id);
-    const auto inventory = LoadInventory(storage_id, store, files, root);
+    const Result<txn::Snapshot> state = txn::Snapshot::Take(storage_id, store);
+    const auto inventory = state ? InventoryRecord::Load(*state, files, root) : state.error();
     if (!inventory || !inventory->has_value()) {
       continue;
     }

@@ -109,7 +109,7 @@ void Repositories::FindOrOpen(PartitionId id, const std::string& name, Want want
         Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + name));
         break;
       }
-      Wait(slot, [this, id, name, want, done = std::move(done)]() mutable {
+      slot.retries.emplace_back([this, id, name, want, done = std::move(done)]() mutable {
         if (want == Want::kRepository) {
           Find(name, std::move(done));  // The name may lead to another partition by then.
         } else {
@@ -191,10 +191,6 @@ void Repositories::Join(Slot& slot, FindDone done) {
   slot.finds.push_back(std::move(done));
 }
 
-void Repositories::Wait(Slot& slot, Callback<> retry) {
-  slot.retries.push_back(std::move(retry));
-}
-
 // Busy: somebody will call Settle() or Forget(), or MarkedReady().
 bool Repositories::IsBusy(const Slot& slot) {
   return slot.marking_ready || (slot.doing != Doing::kServing && slot.doing != Doing::kFenced);
@@ -243,10 +239,10 @@ void Repositories::Replace(PartitionId partition, std::function<Status()> replac
   }
   const auto found = slots_.find(partition);
   if (found != slots_.end() && IsBusy(found->second)) {
-    Wait(found->second,
-         [this, partition, replace = std::move(replace), done = std::move(done)]() mutable {
-           Replace(partition, std::move(replace), std::move(done));
-         });
+    found->second.retries.emplace_back(
+        [this, partition, replace = std::move(replace), done = std::move(done)]() mutable {
+          Replace(partition, std::move(replace), std::move(done));
+        });
     return;
   }
   auto result = std::make_shared<Callback<Status>>(std::move(done));

@@ -124,7 +124,7 @@ class Repositories {
 
   // Finishes creations and deletions that a crash interrupted. Blocks. REQUIRES: no other function
   // was called before.
-  Status Recover();
+  void Recover();
 
   // Returns the partitions of the repositories that are open and serve.
   std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
@@ -222,7 +222,6 @@ class Repositories {
   void FindReplica(PartitionId id, Want want, FindDone done);
   Result<Handle> Serve(Slot& slot) QUORATE_REQUIRES(mutex_);
   void Join(Slot& slot, FindDone done) QUORATE_REQUIRES(mutex_);
-  void Wait(Slot& slot, Callback<> retry) QUORATE_REQUIRES(mutex_);
   // States whether there is room for one more open repository. kSoon means that there will be room
   // when a group has fallen asleep.
   enum class Vacancy : std::uint8_t { kThere, kSoon, kNone };

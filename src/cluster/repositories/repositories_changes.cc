@@ -107,9 +107,10 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
     Slot& slot = found->second;
     const bool ends_soon = slot.doing == Doing::kCreating || slot.doing == Doing::kRemoving;
     if (ends_soon && slot.retries.size() < options_.waiters_max) {
-      Wait(slot, [this, options = std::move(options), done = std::move(done)]() mutable {
-        Create(std::move(options), std::move(done));
-      });
+      slot.retries.emplace_back(
+          [this, options = std::move(options), done = std::move(done)]() mutable {
+            Create(std::move(options), std::move(done));
+          });
       return;
     }
     if (slot.doing == Doing::kDeleting) {
@@ -413,7 +414,8 @@ void Repositories::Delete(const std::string& name, Callback<Status> done) {
   } else if (stopping_ || adding == adding_.end()) {
     Answer(std::move(done), stopping_ ? Stopping() : NoSuch(name));
   } else if (Slot& slot = slots_.at(adding->second); slot.retries.size() < options_.waiters_max) {
-    Wait(slot, [this, name, done = std::move(done)]() mutable { Delete(name, std::move(done)); });
+    slot.retries.emplace_back(
+        [this, name, done = std::move(done)]() mutable { Delete(name, std::move(done)); });
   } else {
     Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + name));
   }
@@ -438,7 +440,8 @@ void Repositories::Delete(PartitionId id, Callback<Status> done) {
         Answer(std::move(done), Error(Code::kResourceExhausted, "too many wait for " + *name));
         return;
       }
-      Wait(slot, [this, id, done = std::move(done)]() mutable { Delete(id, std::move(done)); });
+      slot.retries.emplace_back(
+          [this, id, done = std::move(done)]() mutable { Delete(id, std::move(done)); });
       return;
     }
     slot.doing = Doing::kDeleting;
@@ -568,7 +571,7 @@ void Repositories::Drop(PartitionId partition, std::optional<ReplicaId> only) {
   if (found == slots_.end()) {
     openings_.Post(destroy);
   } else if (IsBusy(found->second)) {
-    Wait(found->second, [this, partition, only] { Drop(partition, only); });
+    found->second.retries.emplace_back([this, partition, only] { Drop(partition, only); });
   } else if (found->second.open == nullptr) {  // Fenced.
     if (!catalog_.FindName(partition)) {
       Release(found->second, internal::WasDeleted());
@@ -644,7 +647,7 @@ void Repositories::Deleted(PartitionId id, const std::string& name, Callback<Sta
   slots_.erase(found);
 }
 
-Status Repositories::Recover() {
+void Repositories::Recover() {
   TaskGroup finishing;
   for (const auto& [name, record] : catalog_.List()) {
     if (record.state == CatalogRecord::State::kReady) {
@@ -663,7 +666,6 @@ Status Repositories::Recover() {
     }
   }
   finishing.Wait();
-  return Ok();
 }
 
 }  // namespace quorate::cluster

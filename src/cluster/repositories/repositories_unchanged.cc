@@ -63,9 +63,10 @@ void Repositories::ReleaseUnchanged(std::shared_ptr<Repository> repository, Call
   }
   Slot& slot = found->second;
   if (IsBusy(slot)) {  // Its record is about to say that it is ready.
-    Wait(slot, [this, repository = std::move(repository), done = std::move(done)]() mutable {
-      ReleaseUnchanged(std::move(repository), std::move(done));
-    });
+    slot.retries.emplace_back(
+        [this, repository = std::move(repository), done = std::move(done)]() mutable {
+          ReleaseUnchanged(std::move(repository), std::move(done));
+        });
     return;
   }
   repository.reset();

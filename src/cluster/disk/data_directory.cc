@@ -269,4 +269,15 @@ Status DataDirectory::RemovePartition(StorageId id) {
   return files_.RemoveAll(partition(id));
 }
 
+Status CopyAndSync(const std::string& from, const std::string& to, env::FileSystem& files) {
+  constexpr std::size_t kCopiedAtOnce = 1 << 20;
+  const std::uint64_t size = QUORATE_TRY(files.FileSize(from));
+  const std::unique_ptr<env::WritableFile> copy = QUORATE_TRY(files.NewFile(to));
+  for (std::uint64_t at = 0; at < size; at += kCopiedAtOnce) {
+    QUORATE_TRY(copy->Append(QUORATE_TRY(files.ReadRange(from, at, kCopiedAtOnce))));
+  }
+  QUORATE_TRY(copy->Close());
+  return files.Sync(to);
+}
+
 }  // namespace quorate::cluster

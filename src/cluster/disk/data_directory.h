@@ -118,4 +118,7 @@ class DataDirectory {
   int version_ = 0;  // The number in the file VERSION.
 };
 
+// Copies a file, and syncs the copy but not its folder.
+Status CopyAndSync(const std::string& from, const std::string& to, env::FileSystem& files);
+
 }  // namespace quorate::cluster

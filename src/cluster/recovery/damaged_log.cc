@@ -15,24 +15,11 @@
 namespace quorate::cluster {
 namespace {
 
-constexpr std::size_t kCopiedAtOnce = 1 << 20;
-
 // Two other voters have each entry that this one acknowledged, or this one does not vote.
 bool IsSafeWithoutThisNode(const ReplicaSummary& replica) {
   const bool votes = std::ranges::find(replica.voters, replica.replica) != replica.voters.end();
   return replica.damage.empty() && !replica.voters.empty() &&
          (!votes || replica.voters.size() >= kDefaultReplicas);
-}
-
-Status Copy(const std::string& from, const std::string& to, env::FileSystem& files) {
-  const std::uint64_t size = QUORATE_TRY(files.FileSize(from));
-  const std::unique_ptr<env::WritableFile> copy = QUORATE_TRY(files.NewFile(to));
-  for (std::uint64_t at = 0; at < size; at += kCopiedAtOnce) {
-    const std::string piece = QUORATE_TRY(files.ReadRange(from, at, kCopiedAtOnce));
-    QUORATE_TRY(copy->Append(piece));
-  }
-  QUORATE_TRY(copy->Close());
-  return files.Sync(to);
 }
 
 }  // namespace
@@ -92,7 +79,7 @@ Status KeepDamagedStore(const DataDirectory& data, env::FileSystem& files) {
     const std::string from = data.database() + "/" + name;
     const std::string to = unfinished + "/" + name;
     if (!(name.ends_with(".sst") && env::MakeHardLink(from, to))) {
-      QUORATE_TRY(Copy(from, to, files));
+      QUORATE_TRY(CopyAndSync(from, to, files));
     }
   }
   QUORATE_TRY(files.Sync(unfinished));

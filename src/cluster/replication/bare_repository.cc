@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "cluster/disk/data_directory.h"
 #include "cluster/partition/partition.h"
 #include "env/posix/hard_link.h"
 #include "git/object/lfs_pointer.h"
@@ -49,15 +50,8 @@ std::string ConfigOfBare(git::ObjectFormat format) {
 
 // For a file system without hard links. A crash leaves no part under the name `to`.
 Status CopyLfsFileForGit(const std::string& from, const std::string& to, env::FileSystem& files) {
-  constexpr std::size_t kLfsCopyPiece = 1 << 20;
   const std::string part = to + ".part";
-  const std::unique_ptr<env::WritableFile> file = QUORATE_TRY(files.NewFile(part));
-  const std::uint64_t size = QUORATE_TRY(files.FileSize(from));
-  for (std::uint64_t at = 0; at < size; at += kLfsCopyPiece) {
-    QUORATE_TRY(file->Append(QUORATE_TRY(files.ReadRange(from, at, kLfsCopyPiece))));
-  }
-  QUORATE_TRY(file->Close());
-  QUORATE_TRY(files.Sync(part));
+  QUORATE_TRY(CopyAndSync(from, part, files));
   return files.Rename(part, to);
 }
 

@@ -21,6 +21,12 @@ constexpr std::size_t kOfferedAtOnce = 64;
 constexpr std::chrono::hours kLfsOfferTimeout(6);
 constexpr std::chrono::seconds kHandoverStepTimeout(30);
 
+// With a new snapshot each time, because purged bytes stay on the disk while one is held.
+Result<bool> RecordsLfsFile(Partition& partition, const Sha256Digest& id) {
+  const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
+  return QUORATE_TRY(txn::FindLfsFile(snapshot, id)).has_value();
+}
+
 }  // namespace
 
 void LfsHandover::Register(RpcServer& rpc) {
@@ -110,7 +116,7 @@ Result<std::string> LfsHandover::Take(NodeId from, StorageId storage_id, const I
 
 Status LfsHandover::TakeOne(Partition& partition, NodeId from, StorageId storage_id,
                             const Sha256Digest& id) {
-  if (!QUORATE_TRY(txn::FindLfsFile(QUORATE_TRY(partition.transactions().LocalSnapshot()), id))) {
+  if (!QUORATE_TRY(RecordsLfsFile(partition, id))) {
     return Ok();
   }
   if (Status intact = partition.EnsureLfsFile(id);

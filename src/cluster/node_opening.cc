@@ -388,7 +388,7 @@ Status Node::Impl::OpenRepositories() {
                                                                         .records = *records_,
                                                                         .registry = registry_,
                                                                         .catalog = *catalog_});
-  PartitionOptions of_all{
+  PartitionOptions shared{
       .id = {},
       .log_mode = options_.log_mode,
       .objects = options_.objects,
@@ -405,13 +405,11 @@ Status Node::Impl::OpenRepositories() {
       .links = links(),
       .durable = [this] { return others_->durable(); },
       .on_behind = [this](PartitionId id, ReplicaId leader) { others_->Behind(id, leader); },
-      .on_finding = [this](
-                        StorageId storage_id, Finding finding,
-                        std::string_view reason) { scrubber_->Note(storage_id, finding, reason); },
+      .on_finding = [this](auto... finding) { scrubber_->Note(finding...); },
       .registry = &registry_};
   repositories_ = std::make_unique<Repositories>(
       RepositoriesOptions{
-          .partition = std::move(of_all),
+          .partition = std::move(shared),
           .open_max = options_.open_partitions_max,
           .openings_max = options_.openings_max,
           .newest_hook = [this] { return access_.NewestHookTime(); },

@@ -12,6 +12,7 @@
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/disk/inventory_record.h"
+#include "cluster/partition/partition_times.h"
 #include "consensus/conf_state.h"
 #include "env/device_error.h"
 #include "env/wait.h"
@@ -407,7 +408,7 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
   const objects::RepackReport report =
       QUORATE_TRY(RepackWithinSpace(*objects_, std::move(request), options_, stores_->reserve));
   if (report.packs_repacked > 0) {
-    RecordRepacked();
+    RecordTime(kRepackedFile);
   }
   // A measurement during the repack may have counted packs twice.
   const bool counted_meanwhile = !was_counted && HasUsageCounter();

@@ -347,7 +347,6 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
                                   const std::stop_token& cancelled,
                                   std::set<Sha256Digest>& released_lfs_files);
   void Opened(Status status);
-  void RecordRepacked();
   void RecordTime(const char* file);
   std::function<Status(const std::vector<objects::NamedPack>&)> DropStagedExcept();
 

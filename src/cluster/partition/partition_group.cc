@@ -369,11 +369,8 @@ Result<Partition::GroupSnapshot> Partition::TakeGroupSnapshot() {
               GroupSnapshot{.snapshot = std::move(snapshot), .members = raft_->conf()});
         },
         Error(Code::kUnavailable, "the partition is closed"));
-    if (!taken) {
-      return std::move(taken).error();
-    }
-    if (taken->has_value()) {
-      return **std::move(taken);
+    if (std::optional<GroupSnapshot> snapshot = QUORATE_TRY(std::move(taken))) {
+      return *std::move(snapshot);
     }
   } while (retry.Pause());
   return Error(Code::kUnavailable, "the partition applies entries without a pause");

@@ -7,12 +7,6 @@
 #include "objects/lfs_store.h"
 
 namespace quorate::cluster {
-namespace {
-
-// In the partition's root: the time in microseconds since 1970, in decimal. Not synced.
-constexpr const char* kRepackedFile = "/joined";
-
-}  // namespace
 
 std::optional<std::chrono::microseconds> ReadTime(env::FileSystem& files, const std::string& path) {
   const Result<std::string> text = files.ReadFile(path);
@@ -34,10 +28,6 @@ Result<StorageDescription> Partition::DescribeStorage() {
 void Partition::RecordTime(const char* file) {
   const std::string now = std::to_string(env_.wall.Now().count()) + "\n";
   static_cast<void>(env_.files.WriteFile(options_.root + file, now));
-}
-
-void Partition::RecordRepacked() {
-  RecordTime(kRepackedFile);
 }
 
 void Partition::RecordRepackTried() {

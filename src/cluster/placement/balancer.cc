@@ -128,8 +128,7 @@ Groups Balancer::Learn(Groups groups) {
 
 void Balancer::ForgetDeleted(const std::set<PartitionId>& partitions) {
   for (const PartitionId partition : partitions) {
-    const std::optional<CatalogRecord> record = deps_.catalog.Find(partition);
-    if (!record || record->state == CatalogRecord::State::kDeleting) {
+    if (deps_.catalog.IsDeleted(partition)) {
       state_.planner.Erase(partition);
     }
   }

@@ -19,9 +19,7 @@ constexpr milliseconds kPause(300);
 
 template <class Answer>
 Result<Answer> Decode(const Result<std::string>& bytes) {
-  if (!bytes) {
-    return bytes.error();
-  }
+  QUORATE_TRY(bytes);
   std::optional<Answer> answer = DecodeFields<Answer>(*bytes);
   if (!answer) {
     return Error(Code::kInvalidArgument, "the answer about a checkpoint cannot be read");

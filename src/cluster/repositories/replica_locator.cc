@@ -344,9 +344,7 @@ void ReplicaLocator::Answer(const Call& call, Callback<Result<std::string>> answ
 
 Result<std::string> ReplicaLocator::EncodeAnswer(std::string_view method, NodeId to,
                                                  const Result<Referral>& referral, NodeId leader) {
-  if (!referral) {
-    return referral.error();
-  }
+  QUORATE_TRY(referral);
   if (method == internal::kRefer) {
     const std::string tls = referral->certificate.empty() ? "" : "#" + referral->certificate;
     return EncodeFields(internal::ReferAnswer{referral->http_address + tls, referral->ticket});

@@ -21,7 +21,7 @@ namespace quorate::cluster::internal {
 
 // One message between the replicas of a group.
 struct GroupMessage {
-  // Its `checkpoint` is sent only with `is_checkpoint`.
+  // The position of a checkpoint is sent only with `is_checkpoint`.
   raft::Message message;
   // RollbackDetector::durable() of the sender. It is sent only without `is_checkpoint`.
   std::uint64_t durable = 0;

@@ -260,7 +260,7 @@ class ArchiveExport {
     const auto found = records.find(archive::PurgeKeysOf(archived.partition) + id.ToHex());
     return found == records.end() || !contents_.later.empty()
                ? archive::kLatest
-               : archive::ParseNumber<std::int64_t>(found->second).value_or(archive::kLatest);
+               : ParseNumber<std::int64_t>(found->second).value_or(archive::kLatest);
   }
 
   const archive::ArchiveFiles& files_;

@@ -90,7 +90,7 @@ Result<std::int64_t> Destination::PinMoment(const std::string& until, std::int64
   const std::string path = work() + "/moment";
   if (const Result<std::string> text = env_.files.ReadFile(path);
       text && text->starts_with(until + "\n")) {
-    return archive::ParseNumber<std::int64_t>(text->substr(until.size() + 1)).value_or(unix_micros);
+    return ParseNumber<std::int64_t>(text->substr(until.size() + 1)).value_or(unix_micros);
   }
   QUORATE_TRY(env_.files.WriteFile(path, fmt::format("{}\n{}", until, unix_micros)));
   return unix_micros;

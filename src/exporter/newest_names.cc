@@ -18,7 +18,7 @@ NewestNames::NewestNames(const std::string& root, const std::string& source, env
   const Result<std::string> bytes = files_.ReadFile(folder_ + "/position");
   if (Result<std::string_view> text = bytes ? archive::Unseal(*bytes) : bytes.error()) {
     for (std::uint64_t& number : version_.position) {
-      number = archive::ParseNumber<std::uint64_t>(archive::TakeLine(*text)).value_or(0);
+      number = ParseNumber<std::uint64_t>(TakeLine(*text)).value_or(0);
     }
   }
 }
@@ -65,8 +65,8 @@ Result<std::optional<NewestNames::Entry>> NewestNames::Find(const std::string& n
   if (!text) {
     return Error(text.error()).Wrap(path);
   }
-  Entry entry{.lineage = std::string(archive::TakeLine(*text))};
-  entry.name = archive::TextOfWord(archive::TakeLine(*text)).value_or("");
+  Entry entry{.lineage = std::string(TakeLine(*text))};
+  entry.name = archive::TextOfWord(TakeLine(*text)).value_or("");
   return edition.is_nameless || entry.lineage == edition.lineage ? std::optional(entry)
                                                                  : std::nullopt;
 }

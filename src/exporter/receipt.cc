@@ -27,7 +27,7 @@ void ReadReceiptLine(std::string_view line, Receipt& receipt) {
     return archive::TextOfWord(at < words.size() ? words[at] : "-").value_or("");
   };
   const auto number = [&text](std::size_t at) {
-    return archive::ParseNumber<std::uint64_t>(text(at)).value_or(0);
+    return ParseNumber<std::uint64_t>(text(at)).value_or(0);
   };
   Report& report = receipt.report;
   if (const std::string kind = text(0); kind == "source") {
@@ -101,12 +101,12 @@ Status WriteReceipt(const Receipt& receipt, const std::string& repository, env::
 std::optional<Receipt> ReadReceipt(const std::string& repository, env::FileSystem& files) {
   const Result<std::string> bytes = files.ReadFile(repository + kReceiptFile);
   Result<std::string_view> text = bytes ? archive::Unseal(*bytes) : bytes.error();
-  if (!text || archive::TakeLine(*text) != kReceiptTitle) {
+  if (!text || TakeLine(*text) != kReceiptTitle) {
     return std::nullopt;
   }
   Receipt receipt;
   while (!text->empty()) {
-    ReadReceiptLine(archive::TakeLine(*text), receipt);
+    ReadReceiptLine(TakeLine(*text), receipt);
   }
   return receipt;
 }
@@ -126,12 +126,12 @@ Status WriteHistory(const ExportedHistory& history, const std::string& repositor
 std::optional<ExportedHistory> ReadHistory(const std::string& repository, env::FileSystem& files) {
   const Result<std::string> bytes = files.ReadFile(repository + kHistoryFile);
   Result<std::string_view> text = bytes ? archive::Unseal(*bytes) : bytes.error();
-  if (!text || archive::TakeLine(*text) != kHistoryTitle) {
+  if (!text || TakeLine(*text) != kHistoryTitle) {
     return std::nullopt;
   }
   ExportedHistory history;
   while (!text->empty()) {
-    const std::string_view line = archive::TakeLine(*text);
+    const std::string_view line = TakeLine(*text);
     const std::string_view id = line.substr(line.find(' ') + 1);
     if (line.starts_with("push ")) {
       history.transactions.insert(HexDecode(id).value_or(""));

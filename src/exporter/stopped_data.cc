@@ -204,7 +204,7 @@ void StoppedData::ListSetAside(Reporter& reporter) {
 }
 
 void StoppedData::AddUnrecorded(const std::string& place, std::string_view number) {
-  const std::optional<std::uint64_t> parsed = archive::ParseNumber<std::uint64_t>(number);
+  const std::optional<std::uint64_t> parsed = ParseNumber<std::uint64_t>(number);
   if (parsed && PartitionOf(StorageId{*parsed}) != kMetaPartition) {
     former_.push_back({.replica = {.storage_id = StorageId{*parsed},
                                    .is_set_aside = true,

@@ -173,7 +173,7 @@ std::map<std::string, std::int64_t> StoredNames::FindPurges(PartitionId partitio
   std::map<std::string, std::int64_t> purges;
   const auto add = [&purges](std::string_view id, std::string_view time) {
     purges[std::string(id)] =
-        archive::ParseNumber<std::int64_t>(time).value_or(std::numeric_limits<std::int64_t>::max());
+        ParseNumber<std::int64_t>(time).value_or(std::numeric_limits<std::int64_t>::max());
   };
   // Only a replica that lags needs these, so a damaged catalog does not fail the repository.
   static_cast<void>(ForEachApplied(archive::PurgeKeysOf(partition), add));

@@ -1,6 +1,6 @@
 #include "git/ref_name.h"
 
-#include <algorithm>
+#include "base/text.h"
 
 namespace quorate::git {
 namespace {
@@ -52,12 +52,10 @@ bool IsOneLevelRefName(std::string_view name) {
 }
 
 bool HasLongRefComponent(std::string_view name) {
-  for (std::size_t begin = 0; begin < name.size();) {
-    const std::size_t end = std::min(name.find('/', begin), name.size());
-    if (end - begin > kRefComponentBytesMax) {
+  while (!name.empty()) {
+    if (TakeLine(name, '/').size() > kRefComponentBytesMax) {
       return true;
     }
-    begin = end + 1;
   }
   return false;
 }

@@ -76,7 +76,7 @@ Result<std::string> NameOf(std::string_view storage, std::string_view path) {
   rest.remove_suffix(has_suffix ? kSuffix.size() : 0);
   std::string name = PrefixOf(storage);
   while (!rest.empty()) {
-    AppendComponent(name, query::TakeLine(rest, '/'));
+    AppendComponent(name, TakeLine(rest, '/'));
     name += !rest.empty() ? "/" : has_suffix ? "" : "=";
   }
   QUORATE_TRY(git::CheckRepositoryName(name));

@@ -130,7 +130,7 @@ void Rails::Allow(const WriteNotice& notice, const AccessQuestion& question,
                   Callback<RailsVerdict> done) {
   Json body = BodyOf(notice);
   std::string_view id = notice.gl_id;
-  const std::string_view kind = query::TakeLine(id, '-');
+  const std::string_view kind = TakeLine(id, '-');
   const bool is_number =
       !id.empty() && id.find_first_not_of("0123456789") == std::string_view::npos;
   if (notice.gl_repository.empty() ||

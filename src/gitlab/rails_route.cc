@@ -22,7 +22,7 @@ Result<RailsRoute> RouteTo(const RailsOptions& options) {
       .client = {.timeout = options.timeout, .connect_timeout = std::chrono::seconds(10)},
       .base = options.url};
   if (std::string_view rest = options.url; git::TakePrefix(rest, "http+unix://")) {
-    route.client.unix_socket = PercentDecodeLeniently(query::TakeLine(rest, '/'));
+    route.client.unix_socket = PercentDecodeLeniently(TakeLine(rest, '/'));
     route.base = route.client.unix_socket.empty() ? "" : fmt::format("http://localhost/{}", rest);
   }
   if (!http_client::EndpointOf(route.base)) {

@@ -178,7 +178,7 @@ Awaitable<Result<grpc::Endpoint>> Referrals::FindEndpoint(NodeId node) {
                     fmt::format("the call needs node {}, which {}", node.value,
                                 process ? "has no gitlab.listen" : "does not answer"));
   }
-  grpc::Endpoint endpoint{.address = std::string(query::TakeLine(rest, '#'))};
+  grpc::Endpoint endpoint{.address = std::string(TakeLine(rest, '#'))};
   endpoint.certificate = rest;
   const MutexLock lock(mutex_);
   co_return endpoints_[node] = endpoint;

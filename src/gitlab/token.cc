@@ -26,9 +26,9 @@ std::string MakeToken(std::string_view secret, std::int64_t now_unix) {
 Status CheckToken(std::string_view header, const std::vector<std::string>& secrets,
                   std::int64_t now_unix) {
   constexpr std::int64_t kSecondsOffMax = 30;
-  const std::string scheme = absl::AsciiStrToLower(std::string(query::TakeLine(header, ' ')));
-  const std::string_view version = query::TakeLine(header, '.');
-  const std::optional<std::string> signature = HexDecode(query::TakeLine(header, '.'));
+  const std::string scheme = absl::AsciiStrToLower(std::string(TakeLine(header, ' ')));
+  const std::string_view version = TakeLine(header, '.');
+  const std::optional<std::string> signature = HexDecode(TakeLine(header, '.'));
   if (scheme != "bearer" || !signature || header.empty()) {
     return Error(Code::kUnauthenticated, "authentication required");
   }

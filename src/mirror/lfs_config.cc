@@ -49,7 +49,7 @@ Result<bool> NamesOtherLfsServer(service::ScratchRepository& scratch, std::strin
                              .arguments = {"config", "--no-includes", "--blob=" + blob, "--null",
                                            "--get-regexp", R"(^(lfs\.url|remote\..*\.lfsurl)$)"}},
                             query::RecordSplitter('\0', [&](std::string_view entry) {
-                              query::TakeLine(entry);
+                              TakeLine(entry);
                               is_other = is_other || (!entry.empty() &&
                                                       service::IsOtherLfsServer(
                                                           scratch.access(), std::string(entry)));

@@ -44,12 +44,12 @@ struct PushReport {
 
   // FLAG TAB FROM:TO TAB SUMMARY
   Status Add(std::string_view line) {
-    const std::string_view flag = query::TakeLine(line, '\t');
+    const std::string_view flag = TakeLine(line, '\t');
     if (flag.size() != 1) {
       return Ok();
     }
-    query::TakeLine(line, ':');
-    const std::string_view name = query::TakeLine(line, '\t');
+    TakeLine(line, ':');
+    const std::string_view name = TakeLine(line, '\t');
     if (flag != "!") {
       taken.emplace(name);
     } else {

@@ -24,7 +24,7 @@ std::string WidenLease(std::string_view lease, const RefPush& push) {
   }
   while (!lease.empty() &&
          static_cast<std::size_t>(std::ranges::count(wider, ' ')) + 1 < kValuesMax) {
-    add(query::TakeLine(lease, ' '));
+    add(TakeLine(lease, ' '));
   }
   return wider;
 }

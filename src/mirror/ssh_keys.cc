@@ -166,7 +166,7 @@ Result<std::string> KnownHostsOf(std::string_view text) {
   std::string known;
   bool trusts_any = false;
   for (int number = 1; !text.empty(); ++number) {
-    const std::string_view line = TrimSecret(query::TakeLine(text));
+    const std::string_view line = TrimSecret(TakeLine(text));
     if (line.empty() || line.starts_with('#')) {
       continue;
     }

@@ -78,12 +78,6 @@ Result<std::string_view> Unseal(std::string_view bytes) {
                                                                : Changed();
 }
 
-std::string_view TakeLine(std::string_view& text) {
-  const std::string_view line = text.substr(0, text.find('\n'));
-  text.remove_prefix(std::min(line.size() + 1, text.size()));
-  return line;
-}
-
 std::string DigestOfFile(std::string_view bytes) {
   return Sha256(bytes).ToHex().substr(0, kDigitsOfFileDigest);
 }

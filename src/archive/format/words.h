@@ -1,7 +1,6 @@
 // The text of an archive's files: lines of words, and a digest at the end. docs/formats/archive.md.
 #pragma once
 
-#include <charconv>
 #include <cstddef>
 #include <optional>
 #include <string>
@@ -10,6 +9,7 @@
 
 #include "base/digest.h"
 #include "base/result.h"
+#include "base/text.h"
 
 namespace quorate::archive {
 
@@ -21,16 +21,6 @@ std::optional<std::string> TextOfWord(std::string_view word);
 
 // Splits at each single separator.
 std::vector<std::string_view> WordsOf(std::string_view line, char separator = ' ');
-// Takes the first line off `text`.
-std::string_view TakeLine(std::string_view& text);
-
-template <class Number>
-std::optional<Number> ParseNumber(std::string_view text, int base = 10) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number)
-                                                                  : std::nullopt;
-}
 
 // Seal() appends a line with the digest of `text`. Unseal() removes that line, and fails with
 // kCorruption if the digest is wrong.

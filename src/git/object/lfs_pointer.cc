@@ -4,13 +4,13 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/text.h"
 #include "git/object/parsed_object.h"
 
 namespace quorate::git {
@@ -58,8 +58,7 @@ struct PointerValues {
 std::optional<PointerValues> ReadPointerValues(std::string_view rest) {
   PointerValues values;
   while (!rest.empty()) {
-    std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    std::string_view line = TakeLine(rest);
     line.remove_suffix(line.ends_with('\r') ? 1 : 0);
     if (!values.Add(line)) {
       return std::nullopt;
@@ -70,10 +69,7 @@ std::optional<PointerValues> ReadPointerValues(std::string_view rest) {
 
 std::optional<std::uint64_t> ParsePointerSize(std::string_view text) {
   text.remove_prefix(text.starts_with('+') ? 1 : 0);
-  std::uint64_t size = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(size)
-                                                                  : std::nullopt;
+  return ParseNumber<std::uint64_t>(text);
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ std::optional<ObjectId> TakeIdLine(ObjectFormat format, std::string_view& rest) 
   return id;
 }
 
-std::optional<std::string_view> TakeLine(std::string_view& rest) {
+std::optional<std::string_view> TakeWholeLine(std::string_view& rest) {
   const std::size_t end = rest.find('\n');
   if (end == std::string_view::npos) {
     return std::nullopt;
@@ -163,7 +163,7 @@ std::uint64_t ParsedCommit::Date() const {
   constexpr std::string_view kAuthor = "author";
   constexpr std::string_view kCommitter = "committer";
   std::string_view lines = rest;
-  if (lines.size() <= kAuthor.size() || !lines.starts_with(kAuthor) || !TakeLine(lines) ||
+  if (lines.size() <= kAuthor.size() || !lines.starts_with(kAuthor) || !TakeWholeLine(lines) ||
       lines.size() <= kCommitter.size() || !lines.starts_with(kCommitter)) {
     return 0;
   }
@@ -225,14 +225,14 @@ Result<ParsedTag> ParseTag(ObjectFormat format, std::string_view content) {
   if (!TakePrefix(rest, "type ")) {
     return Malformed("missingTypeEntry", "invalid format - expected 'type' line");
   }
-  const std::optional<ObjectType> type = ParseTypeName(TakeLine(rest).value_or(""));
+  const std::optional<ObjectType> type = ParseTypeName(TakeWholeLine(rest).value_or(""));
   if (!type) {
     return Malformed("badType", "invalid 'type' value");
   }
   if (!TakePrefix(rest, "tag ")) {
     return Malformed("missingTagEntry", "invalid format - expected 'tag' line");
   }
-  const std::optional<std::string_view> name = TakeLine(rest);
+  const std::optional<std::string_view> name = TakeWholeLine(rest);
   // Git refuses a tag that is too short for a name and a line after it.
   constexpr std::size_t kTagBytesMin = 24;
   if (!name || content.size() < HexSize(format) + kTagBytesMin) {

@@ -6,6 +6,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/text.h"
 
 namespace quorate::git {
 
@@ -14,33 +15,13 @@ namespace {
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::size_t kErrorMessageBytesMax = 1000;
 
-int HexDigit(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  if (c >= 'a' && c <= 'f') {
-    return c - 'a' + 10;
-  }
-  if (c >= 'A' && c <= 'F') {
-    return c - 'A' + 10;
-  }
-  return -1;
-}
-
 // The length field of a packet: 0, 1, 2 are the special packets, 3 is none.
 Result<std::size_t> ParseLength(std::string_view digits) {
-  std::size_t length = 0;
-  for (const char c : digits) {
-    const int digit = HexDigit(c);
-    if (digit < 0) {
-      return Error(Code::kInvalidArgument, "bad packet length '" + Printable(digits) + "'");
-    }
-    length = length * 16 + static_cast<std::size_t>(digit);
-  }
-  if (length == 3 || length > kPktLineBytesMax) {
+  const std::optional<std::size_t> length = ParseNumber<std::size_t>(digits, 16);
+  if (!length || *length == 3 || *length > kPktLineBytesMax) {
     return Error(Code::kInvalidArgument, "bad packet length '" + Printable(digits) + "'");
   }
-  return length;
+  return *length;
 }
 
 Packet SpecialPacket(std::size_t length) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
+
 namespace quorate::git {
 
 namespace {
@@ -25,9 +27,7 @@ std::optional<Service> ParseServiceName(std::string_view name) {
 ProtocolVersion ParseGitProtocol(std::string_view header) {
   ProtocolVersion best = ProtocolVersion::kV0;
   while (!header.empty()) {
-    const std::size_t end = std::min(header.find(':'), header.size());
-    const std::string_view key = header.substr(0, end);
-    header.remove_prefix(std::min(end + 1, header.size()));
+    const std::string_view key = TakeLine(header, ':');
     for (const ProtocolVersion version : {ProtocolVersion::kV1, ProtocolVersion::kV2}) {
       if (key == ProtocolVersionKey(version)) {
         best = std::max(best, version);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/text.h"
 #include "git/protocol/protocol.h"
 
 namespace quorate::git {
@@ -179,11 +180,8 @@ Status PushRequestParser::OnCapabilities(std::string_view list) {
   PushCapabilities& known = request_.capabilities;
   std::optional<std::string_view> format_name;
   while (!list.empty()) {
-    const std::string_view item(list.begin(), std::ranges::find(list, ' '));
-    list.remove_prefix(std::min(item.size() + 1, list.size()));
-    const std::size_t equals = std::min(item.find('='), item.size());
-    const std::string_view key = item.substr(0, equals);
-    const std::string_view value = item.substr(std::min(equals + 1, item.size()));
+    std::string_view value = TakeLine(list, ' ');
+    const std::string_view key = TakeLine(value, '=');
     known.report_status |= key == "report-status" || key == "report-status-v2";
     known.report_status_v2 |= key == "report-status-v2";
     known.side_band_64k |= key == "side-band-64k";

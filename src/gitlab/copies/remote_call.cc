@@ -38,7 +38,7 @@ std::optional<grpc::Endpoint> ParseServerAddress(std::string_view address) {
     return address.starts_with('/') ? std::optional(grpc::Endpoint{.address = std::string(address)})
                                     : std::nullopt;
   }
-  const std::string_view scheme = query::TakeLine(address, ':');
+  const std::string_view scheme = TakeLine(address, ':');
   if (scheme == "dns" || scheme == "dns+tls") {
     address.remove_prefix(address.rfind('/') + 1);
   } else if ((scheme != "tcp" && scheme != "tls") || !git::TakePrefix(address, "//")) {

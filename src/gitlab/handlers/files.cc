@@ -26,7 +26,7 @@ namespace quorate::gitlab {
 namespace {
 
 bool IsLineRange(std::string_view range) {
-  const std::string_view first = query::TakeLine(range, ',');
+  const std::string_view first = TakeLine(range, ',');
   const auto is_number = [](std::string_view text) {
     return !text.empty() && text.find_first_not_of("0123456789") == std::string_view::npos;
   };

@@ -83,7 +83,7 @@ class DiffLimits {
   static std::pair<std::int64_t, std::int64_t> Measure(std::string_view patch) {
     std::pair<std::int64_t, std::int64_t> counts;
     while (!patch.empty()) {
-      if (const std::string_view line = query::TakeLine(patch); !line.starts_with("@@")) {
+      if (const std::string_view line = TakeLine(patch); !line.starts_with("@@")) {
         counts = {counts.first + 1, counts.second + std::ssize(line) + 1};
       }
     }

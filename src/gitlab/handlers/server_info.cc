@@ -23,7 +23,7 @@ std::string VersionOfGit(const service::Services& services) {
   const auto child = services.deps.children.Launch(git::MakeCommand({"version"}));
   const Result<std::string> said = child ? (*child)->ReadStdout(kBytesMax) : child.error();
   std::string_view line = said ? std::string_view(*said) : "";
-  return git::TakePrefix(line, "git version ") ? AsUtf8(query::TakeLine(line)) : "";
+  return git::TakePrefix(line, "git version ") ? AsUtf8(TakeLine(line)) : "";
 }
 
 // Only the first call starts a process.

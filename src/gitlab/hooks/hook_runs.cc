@@ -25,13 +25,12 @@ Result<std::vector<hooks::Scripts::Move>> MovesInChanges(git::ObjectFormat forma
   std::vector<hooks::Scripts::Move> moves;
   while (!changes.empty()) {
     const std::optional<git::ObjectId> before =
-        git::ObjectId::FromHex(format, query::TakeLine(changes, ' '));
+        git::ObjectId::FromHex(format, TakeLine(changes, ' '));
     const std::optional<git::ObjectId> after =
-        git::ObjectId::FromHex(format, query::TakeLine(changes, ' '));
+        git::ObjectId::FromHex(format, TakeLine(changes, ' '));
     QUORATE_TRY(
         before && after ? Ok() : Error(Code::kInternal, "the changes of the write cannot be read"));
-    moves.push_back(
-        {.ref = std::string(query::TakeLine(changes)), .before = *before, .after = *after});
+    moves.push_back({.ref = std::string(TakeLine(changes)), .before = *before, .after = *after});
   }
   return moves;
 }

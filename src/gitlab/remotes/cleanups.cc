@@ -59,8 +59,7 @@ Status ObjectMapReader::OnLine(std::string_view line) {
   if (line == kHeadingOfFilterRepo) {
     return Ok();
   }
-  const std::optional<ObjectId> before =
-      ObjectId::FromHex(repo_.format(), query::TakeLine(line, ' '));
+  const std::optional<ObjectId> before = ObjectId::FromHex(repo_.format(), TakeLine(line, ' '));
   const std::optional<ObjectId> after = ObjectId::FromHex(repo_.format(), line);
   if (!before || !after) {
     return Invalid(

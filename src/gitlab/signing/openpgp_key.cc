@@ -33,9 +33,9 @@ class OpenPgpKey final : public SigningKey {
     const Ran verified = QUORATE_TRY(RunVerify(QUORATE_TRY(Sign("test")), "test"));
     // A line for each signature: its time, the fingerprint of the signing key, and more.
     std::string_view lines = verified.output;
-    std::string_view line = query::TakeLine(lines);
-    query::TakeLine(line, ' ');
-    fingerprint_ = HexDecode(query::TakeLine(line, ' ')).value_or("");
+    std::string_view line = TakeLine(lines);
+    TakeLine(line, ' ');
+    fingerprint_ = HexDecode(TakeLine(line, ' ')).value_or("");
     if (verified.status != 0 || fingerprint_.size() < kIdBytes) {
       return Error(Code::kInvalidArgument, "`sqop verify` does not accept a signature of this key");
     }
@@ -133,8 +133,7 @@ class OpenPgpKey final : public SigningKey {
       default:
         std::string_view lines = ran.complaint;
         lines.remove_prefix(std::min(lines.find_first_not_of(' '), lines.size()));
-        return Error(Code::kInternal,
-                     "sqop cannot use the key: " + Printable(query::TakeLine(lines)));
+        return Error(Code::kInternal, "sqop cannot use the key: " + Printable(TakeLine(lines)));
     }
   }
 

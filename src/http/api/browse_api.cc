@@ -224,7 +224,7 @@ Result<std::set<std::string>> NamedRefsOf(const Browser& browser) {
   const std::string text = QUORATE_TRY(browser.Parameter("names"));
   std::set<std::string> names;
   for (std::string_view rest = text; !rest.empty();) {
-    names.emplace(query::TakeLine(rest, ':'));
+    names.emplace(TakeLine(rest, ':'));
   }
   return names;
 }

@@ -196,8 +196,8 @@ Result<Cursor> Browser::Start() {
   std::string base = QUORATE_TRY(Parameter("base"));
   std::optional<std::uint64_t> offset = 0;
   if (std::string_view rest = cursor; !rest.empty()) {
-    revision = query::TakeLine(rest, '.');
-    offset = ParseNumber(query::TakeLine(rest, '.'));
+    revision = TakeLine(rest, '.');
+    offset = ParseNumber(TakeLine(rest, '.'));
     base = rest;
     if (!offset || *offset > std::numeric_limits<std::uint32_t>::max() ||
         !git::ObjectId::FromHex(repo_.format(), revision)) {

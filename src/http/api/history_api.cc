@@ -43,7 +43,7 @@ Result<LogCursor> ParseLogCursor(std::string_view text) {
   if (text.empty()) {
     return LogCursor(UINT64_MAX, 0);
   }
-  const std::optional<std::uint64_t> lsn = ParseNumber(query::TakeLine(text, '.'));
+  const std::optional<std::uint64_t> lsn = ParseNumber(TakeLine(text, '.'));
   const std::optional<std::uint64_t> index = ParseNumber(text);
   if (!lsn || !index) {
     return Error(Code::kInvalidArgument, "the cursor is not the member \"next\" of an answer");

@@ -23,7 +23,7 @@ std::optional<DownloadPath> SplitDownloadAt(std::string_view path, std::size_t n
   parts.may_have_longer_name = suffix.empty() && HasDownloadWord(path.substr(1));
   const ArchiveEnding* const ending = FindArchiveEnding(path);
   if (git::TakePrefix(path, "/raw/")) {
-    parts.revision = query::TakeLine(path, '/');
+    parts.revision = TakeLine(path, '/');
     parts.rest = path;
   } else if (ending != nullptr && git::TakePrefix(path, "/archive/")) {
     parts.is_archive = true;

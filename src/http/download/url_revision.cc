@@ -27,7 +27,7 @@ FoundUrlRevision FindRefAlongPath(query::Repo& repo, std::string name, std::stri
     if (rest.find('/') == std::string_view::npos) {
       break;
     }
-    name.append("/").append(query::TakeLine(rest, '/'));
+    name.append("/").append(TakeLine(rest, '/'));
   }
   return std::optional<UrlRevision>();
 }
@@ -67,7 +67,7 @@ FoundUrlRevision FindUrlRevision(query::Repo& repo, service::MayName may_name,
 FoundUrlRevision FindTypedRevision(query::Repo& repo, service::MayName may_name,
                                    const std::string& type, std::string_view rest,
                                    const IsProtectedRef& is_protected) {
-  const std::string name(query::TakeLine(rest, '/'));
+  const std::string name(TakeLine(rest, '/'));
   if (rest.empty()) {
     return std::optional<UrlRevision>();
   }

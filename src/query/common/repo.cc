@@ -230,10 +230,4 @@ Status RecordSplitter::operator()(std::string_view bytes) {
              : Ok();
 }
 
-std::string_view TakeLine(std::string_view& text, char end) {
-  const std::string_view line = text.substr(0, text.find(end));
-  text.remove_prefix(std::min(line.size() + 1, text.size()));
-  return line;
-}
-
 }  // namespace quorate::query

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "base/text.h"
 #include "git/object/object.h"
 #include "git/object/object_id.h"
 #include "git/pack/commit_graph.h"
@@ -195,8 +196,5 @@ class RecordSplitter {
   Sink sink_;
   std::string begun_;
 };
-
-// Removes the first line from `text`, and returns it without its end.
-std::string_view TakeLine(std::string_view& text, char end = '\n');
 
 }  // namespace quorate::query

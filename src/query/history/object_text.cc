@@ -1,6 +1,5 @@
 #include "query/history/object_text.h"
 
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <limits>
@@ -8,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text.h"
 #include "git/object/parsed_object.h"
 
 namespace quorate::query {
@@ -26,12 +26,9 @@ std::optional<Person> PersonOf(const std::optional<git::ParsedPerson>& parsed,
   if (mailmap != nullptr && parsed->email) {
     mailmap->Apply(person.name, person.email);
   }
-  if (const std::string_view digits = parsed->seconds; !digits.empty()) {
-    std::int64_t seconds = 0;
-    const auto [end, failed] =
-        std::from_chars(digits.data(), digits.data() + digits.size(), seconds);
-    const bool is_number = failed == std::errc() && end == digits.data() + digits.size();
-    person.date = is_number ? seconds : std::numeric_limits<std::int64_t>::max();
+  if (!parsed->seconds.empty()) {
+    person.date = ParseNumber<std::int64_t>(parsed->seconds)
+                      .value_or(std::numeric_limits<std::int64_t>::max());
   }
   return person;
 }

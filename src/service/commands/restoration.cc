@@ -106,7 +106,7 @@ Status AddNewestPurges(cluster::Node& node, archive::ArchivedRepository& archive
     }
     if (const auto file = git::ParseLfsId(hex)) {
       // The manifests have corrected a time in the future, if they know of it.
-      const std::int64_t recorded = archive::ParseNumber<std::int64_t>(value).value_or(now);
+      const std::int64_t recorded = ParseNumber<std::int64_t>(value).value_or(now);
       std::int64_t& time = archived.purged_lfs_files.try_emplace(*file, recorded).first->second;
       time = recorded <= now ? std::max(time, recorded) : time;
     }

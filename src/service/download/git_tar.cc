@@ -68,8 +68,8 @@ Status ApplyPaxRecords(std::string_view records, ArchiveMember& member) {
     }
     std::string_view value = records.substr(0, length - 1);
     records.remove_prefix(length);
-    query::TakeLine(value, ' ');
-    const std::string_view key = query::TakeLine(value, '=');
+    TakeLine(value, ' ');
+    const std::string_view key = TakeLine(value, '=');
     if (key == "path") {
       member.path = value;
     } else if (key == "linkpath") {

@@ -112,7 +112,7 @@ bool ValidatesCommits(const access::InheritedRules& inherited) {
 std::string FaultsInOneLine(std::string_view faults) {
   std::string joined;
   while (!faults.empty()) {
-    const std::string_view line = query::TakeLine(faults, '\n');
+    const std::string_view line = TakeLine(faults, '\n');
     joined.append(joined.empty() ? "" : "; ")
         .append(line.substr(line.find(' ') + 1));  // Without "error:" or "hint:".
   }

@@ -78,7 +78,7 @@ int RunMarkdownProcess() {
   input << std::cin.rdbuf();
   ::prctl(PR_SET_DUMPABLE, 0);  // A crash that a user's text causes needs no core dump.
   std::string_view text = input.view();
-  const std::string_view folder = query::TakeLine(text, '\0');
+  const std::string_view folder = TakeLine(text, '\0');
   const std::optional<std::string> html = query::MarkdownToHtml(text, folder);
   if (!html) {
     return kMarkdownTooLargeStatus;
@@ -92,7 +92,7 @@ Result<RenderedMarkdown> RenderMarkdown(Worker& worker, query::Repo& repo, std::
   const std::string value = QUORATE_TRY(
       query::Memoize(repo, {"markdown", input}, [&] { return RenderInChild(worker, input); }));
   std::string_view html = value;
-  const std::string_view problem = query::TakeLine(html);
+  const std::string_view problem = TakeLine(html);
   return RenderedMarkdown{std::string(problem), std::string(html)};
 }
 

@@ -42,12 +42,11 @@ Result<cluster::CreateRepositoryOptions> DescribeClone(ScratchRepository& scratc
   QUORATE_TRY(
       scratch.Run({.repository = kCloned, .arguments = {"branch", "--show-current"}}, collect));
   std::string_view rest = lines;
-  cluster::CreateRepositoryOptions options{.name = name,
-                                           .format = query::TakeLine(rest) == "sha256"
-                                                         ? git::ObjectFormat::kSha256
-                                                         : git::ObjectFormat::kSha1};
+  cluster::CreateRepositoryOptions options{
+      .name = name,
+      .format = TakeLine(rest) == "sha256" ? git::ObjectFormat::kSha256 : git::ObjectFormat::kSha1};
   if (!rest.empty()) {
-    options.default_branch = fmt::format("refs/heads/{}", query::TakeLine(rest));
+    options.default_branch = fmt::format("refs/heads/{}", TakeLine(rest));
   }
   return options;
 }

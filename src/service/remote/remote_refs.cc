@@ -17,7 +17,7 @@ query::Sink RemoteRefCollector(RemoteRefs& refs) {
   return query::RecordSplitter(
       '\n', [&refs, bytes = std::size_t{0}](std::string_view line) mutable -> Status {
         bytes += kBytesPerRef + line.size();
-        std::string_view value = query::TakeLine(line, '\t');
+        std::string_view value = TakeLine(line, '\t');
         RemoteRef& ref = refs[std::string(line)];
         std::string& field = git::TakePrefix(value, "ref: ") ? ref.target : ref.id;
         field = value;

@@ -234,7 +234,7 @@ Error ScratchRepository::FailureOf(const Job& job, const query::GitOutcome& outc
   std::string said;
   const bool is_missing = git::Complains(outcome.errors, git::Complaint::kNoSuchRemote);
   for (std::string_view rest = outcome.errors; !rest.empty();) {
-    const std::string_view line = query::TakeLine(rest);
+    const std::string_view line = TakeLine(rest);
     said.append(line.empty() ? "" : " ").append(line);
   }
   Error error(Code::kInternal, fmt::format("git {} ended with status {}:{}", job.arguments.front(),

@@ -49,7 +49,7 @@ Result<ScratchResults> ScratchResults::Find(ScratchRepository& scratch, std::str
 // Both sides list their references in the order of names.
 Status ScratchResults::OnRef(std::string_view line) {
   const std::optional<git::ObjectId> id =
-      git::ObjectId::FromHex(zero_.format(), query::TakeLine(line, ' '));
+      git::ObjectId::FromHex(zero_.format(), TakeLine(line, ' '));
   if (!id || line <= compared_) {
     return Error(Code::kInternal, "git for-each-ref wrote an unexpected line");
   }

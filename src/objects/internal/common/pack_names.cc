@@ -1,8 +1,7 @@
 #include "objects/internal/common/pack_names.h"
 
-#include <charconv>
-
 #include "base/bytes.h"
+#include "base/text.h"
 
 namespace quorate::objects::internal {
 namespace {
@@ -27,10 +26,8 @@ std::optional<Lsn> NewestEntryOf(std::string_view file_name) {
   if (!file_name.starts_with(kPrefix) || file_name.size() <= end || file_name[end] != '-') {
     return std::nullopt;
   }
-  Lsn lsn;
-  const char* const last = file_name.data() + end;
-  const auto parsed = std::from_chars(file_name.data() + kPrefix.size(), last, lsn.value, 16);
-  return parsed.ec == std::errc() && parsed.ptr == last ? std::optional(lsn) : std::nullopt;
+  const auto lsn = ParseNumber<std::uint64_t>(file_name.substr(kPrefix.size(), kLsnDigits), 16);
+  return lsn ? std::optional(Lsn{*lsn}) : std::nullopt;
 }
 
 }  // namespace quorate::objects::internal

@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/text.h"
 #include "objects/internal/common/git_step.h"
 #include "objects/internal/store/store_context.h"
 
@@ -11,9 +12,7 @@ namespace {
 std::vector<std::string> LinesOf(std::string_view text) {
   std::vector<std::string> lines;
   while (!text.empty()) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    lines.emplace_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
+    lines.emplace_back(TakeLine(text));
   }
   return lines;
 }

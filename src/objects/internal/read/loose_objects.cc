@@ -1,7 +1,6 @@
 #include "objects/internal/read/loose_objects.h"
 
-#include <charconv>
-
+#include "base/text.h"
 #include "git/pack/zlib.h"
 
 namespace quorate::objects::internal {
@@ -26,13 +25,11 @@ std::optional<ParsedHead> ParseHead(std::string_view bytes) {
     return std::nullopt;
   }
   const std::optional<git::ObjectType> type = git::ParseTypeName(bytes.substr(0, space));
-  std::uint64_t size = 0;
-  const char* const digits = bytes.data() + space + 1;
-  const auto parsed = std::from_chars(digits, bytes.data() + end, size);
-  if (!type || parsed.ec != std::errc() || parsed.ptr != bytes.data() + end) {
+  const auto size = ParseNumber<std::uint64_t>(bytes.substr(0, end).substr(space + 1));
+  if (!type || !size) {
     return std::nullopt;
   }
-  return ParsedHead{{*type, size}, end + 1};
+  return ParsedHead{{*type, *size}, end + 1};
 }
 
 Result<ParsedHead> ReadHead(const std::string& hex, std::string_view input) {

@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/check.h"
+#include "base/text.h"
 #include "env/posix/mapped_file.h"
 #include "git/complaints.h"
 #include "git/object/lfs_pointer.h"
@@ -96,9 +97,7 @@ std::uint64_t AllocationMax(const ObjectStoreOptions& options, std::uint32_t obj
 std::string Shorten(std::string_view errors) {
   std::string message;
   while (!errors.empty()) {
-    const std::size_t end = errors.find('\n');
-    std::string_view line = errors.substr(0, end);
-    errors.remove_prefix(end == std::string_view::npos ? errors.size() : end + 1);
+    std::string_view line = TakeLine(errors);
     if (IsError(line)) {
       line.remove_prefix(7);
     }

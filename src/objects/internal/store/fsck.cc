@@ -8,8 +8,10 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/text.h"
 #include "env/child.h"
 #include "env/device_error.h"
+#include "git/object/parsed_object.h"
 #include "objects/internal/files/pack_files.h"
 #include "objects/internal/read/object_sizes.h"
 #include "objects/internal/store/store_context.h"
@@ -54,22 +56,8 @@ class Lines {
   std::string line_;
 };
 
-bool TakePrefix(std::string_view& text, std::string_view prefix) {
-  if (!text.starts_with(prefix)) {
-    return false;
-  }
-  text.remove_prefix(prefix.size());
-  return true;
-}
-
 bool TakeSeverity(std::string_view& line) {
-  return TakePrefix(line, "error: ") || TakePrefix(line, "fatal: ");
-}
-
-std::string_view TakeWord(std::string_view& text) {
-  const std::string_view word = text.substr(0, text.find(' '));
-  text.remove_prefix(std::min(text.size(), word.size() + 1));
-  return word;
+  return git::TakePrefix(line, "error: ") || git::TakePrefix(line, "fatal: ");
 }
 
 }  // namespace
@@ -224,8 +212,8 @@ Status Fsck::CheckReferences(const GitPlace& place) {
       WithoutDerivedIndexes(
           {"fsck", "--connectivity-only", "--no-dangling", "--no-reflogs", "--progress"}),
       [this](std::string_view line) {
-        if (TakePrefix(line, "missing ")) {  // "missing blob <id>"
-          const std::string type(TakeWord(line));
+        if (git::TakePrefix(line, "missing ")) {  // "missing blob <id>"
+          const std::string type(TakeLine(line, ' '));
           Add(Damage::Kind::kObject, line, "missing " + type);
         }
       },
@@ -249,18 +237,18 @@ void Fsck::ReadFsckError(std::string_view line) {
   }
   std::string_view rest = line;
   if (line.starts_with("refs/") || line.starts_with("HEAD: ")) {  // "refs/heads/a: not a commit"
-    const std::string_view name = TakeWord(rest);
+    const std::string_view name = TakeLine(rest, ' ');
     std::string reason(rest);
-    if (TakePrefix(rest, "invalid sha1 pointer ")) {
+    if (git::TakePrefix(rest, "invalid sha1 pointer ")) {
       reason = "points at " + std::string(rest) + ", which is missing";
     }
     Add(Damage::Kind::kReference, name.substr(0, name.size() - 1), reason);
     return;
   }
   // "packed object <id> (stored in <path>) is corrupt". Git ends there.
-  if ((TakePrefix(rest, "packed object ") || TakePrefix(rest, "loose object ")) &&
+  if ((git::TakePrefix(rest, "packed object ") || git::TakePrefix(rest, "loose object ")) &&
       rest.ends_with("is corrupt")) {
-    Add(Damage::Kind::kObject, TakeWord(rest), "damaged");
+    Add(Damage::Kind::kObject, TakeLine(rest, ' '), "damaged");
     failure_ = "git cannot follow the references beyond a damaged object";
     return;
   }

@@ -198,7 +198,7 @@ quorate_module(git
   TEST_DEPS env_testing git_testing
   DEPS base env
   EXTERNAL absl::flat_hash_map absl::inlined_vector
-  PRIVATE_EXTERNAL OpenSSL::Crypto PkgConfig::libgit2 ${libdeflate_LINK_LIBRARIES} ${RE2_LIBRARY} ZLIB::ZLIB)
+  PRIVATE_EXTERNAL absl::strings OpenSSL::Crypto PkgConfig::libgit2 ${libdeflate_LINK_LIBRARIES} ${RE2_LIBRARY} ZLIB::ZLIB)
 
 quorate_testing(git
   HEADERS testing/git_repo.h testing/no_children.h testing/object_map.h testing/pack_builder.h

@@ -3,7 +3,6 @@
 #include <strings.h>
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cinttypes>
 #include <limits>
@@ -11,11 +10,6 @@
 
 namespace quorate::git {
 namespace {
-
-bool IsOneOf(const std::string& value, const std::array<const char*, 3>& words) {
-  return std::ranges::any_of(
-      words, [&value](const char* word) { return strcasecmp(value.c_str(), word) == 0; });
-}
 
 // What a unit multiplies by; 0: it is none.
 std::int64_t FactorOf(std::string_view unit) {
@@ -42,11 +36,16 @@ std::int64_t FactorOf(std::string_view unit) {
 
 }  // namespace
 
+bool IsAnyOf(const std::string& value, std::initializer_list<const char*> words) {
+  return std::ranges::any_of(
+      words, [&value](const char* word) { return strcasecmp(value.c_str(), word) == 0; });
+}
+
 std::optional<bool> ParseConfigBool(const std::string& value) {
-  if (IsOneOf(value, {"true", "yes", "on"})) {
+  if (IsAnyOf(value, {"true", "yes", "on"})) {
     return true;
   }
-  if (value.empty() || IsOneOf(value, {"false", "no", "off"})) {
+  if (value.empty() || IsAnyOf(value, {"false", "no", "off"})) {
     return false;
   }
   const std::optional<std::int64_t> number = ParseConfigInteger(value);

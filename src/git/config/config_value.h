@@ -7,6 +7,9 @@
 
 namespace quorate::git {
 
+// Returns whether `value` is one of `words`, in any case.
+bool IsAnyOf(const std::string& value, std::initializer_list<const char*> words);
+
 // "true", "yes", "on", "false", "no", "off" in any case; the empty text is false; a number is false
 // if it is 0. Returns nullopt if Git refuses the value as a boolean.
 std::optional<bool> ParseConfigBool(const std::string& value);

@@ -1,7 +1,5 @@
 #include "git/config/config_variables.h"
 
-#include <strings.h>
-
 #include <algorithm>
 #include <array>
 #include <cstdint>
@@ -320,11 +318,6 @@ const Variable& Find(std::string_view name) {
   };
   const auto* const found = std::ranges::find_if(kVariables, matches);
   return found == kVariables.end() ? kFree : *found;
-}
-
-bool IsAnyOf(const std::string& value, std::initializer_list<const char*> words) {
-  return std::ranges::any_of(
-      words, [&value](const char* word) { return strcasecmp(value.c_str(), word) == 0; });
 }
 
 // A value that could never match a reference is a mistake, such as refs/pull/*.

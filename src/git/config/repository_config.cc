@@ -1,27 +1,13 @@
 #include "git/config/repository_config.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
-#include <cctype>
 
 #include "git/config/config_variables.h"
 
 namespace quorate::git {
 namespace {
-
-bool IsAlphanumeric(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0;
-}
-
-bool IsAlpha(char c) {
-  return std::isalpha(static_cast<unsigned char>(c)) != 0;
-}
-
-std::string Lower(std::string_view text) {
-  std::string lower(text);
-  std::ranges::transform(lower, lower.begin(),
-                         [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return lower;
-}
 
 // Within a pair of quotes.
 std::string Escaped(std::string_view text) {
@@ -47,13 +33,15 @@ std::optional<std::string> CanonicalConfigName(std::string_view name) {
   const std::string_view section = name.substr(0, first);
   const std::string_view variable = name.substr(last + 1);
   const std::string_view between = name.substr(first, last - first);  // "" or ".subsection".
-  const auto dashed = [](char c) { return IsAlphanumeric(c) || c == '-'; };
+  const auto dashed = [](unsigned char c) { return absl::ascii_isalnum(c) || c == '-'; };
   const auto breaks = [](char c) { return c == '\n' || c == '\0'; };
   if (!std::ranges::all_of(section, dashed) || !std::ranges::all_of(variable, dashed) ||
-      !IsAlpha(variable.front()) || std::ranges::any_of(between, breaks)) {
+      !absl::ascii_isalpha(static_cast<unsigned char>(variable.front())) ||
+      std::ranges::any_of(between, breaks)) {
     return std::nullopt;
   }
-  return Lower(section) + std::string(between) + "." + Lower(variable);
+  return absl::AsciiStrToLower(std::string(section)) + std::string(between) + "." +
+         absl::AsciiStrToLower(std::string(variable));
 }
 
 bool IsConfigValue(std::string_view value) {

@@ -1,21 +1,19 @@
 #include "git/internal/file_names.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
-#include <array>
-#include <bit>
 #include <cstddef>
+
+#include "base/utf8.h"
 
 namespace quorate::git::internal {
 namespace {
 
-char ToLower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-}
-
 // `text` begins with `word`, which is in lower case.
 bool StartsWithWord(std::string_view text, std::string_view word) {
   return text.size() >= word.size() &&
-         std::ranges::equal(text.substr(0, word.size()), word, {}, ToLower);
+         std::ranges::equal(text.substr(0, word.size()), word, {}, absl::ascii_tolower);
 }
 
 // Dots and spaces up to the end, or up to the name of an alternate stream.
@@ -69,33 +67,8 @@ bool IsNtfsSettingsFile(std::string_view name, const SettingsFile& file) {
 
 // Removes a character from the front of `rest` and returns it. 0: `rest` is empty or not UTF-8.
 char32_t TakeCharacter(std::string_view& rest) {
-  if (rest.empty()) {
-    return 0;
-  }
-  const auto lead = static_cast<unsigned char>(rest.front());
-  rest.remove_prefix(1);
-  const int length = std::countl_one(lead);
-  if (length == 0) {
-    return lead;
-  }
-  constexpr std::array<char32_t, 5> kLeast = {0, 0, 0x80, 0x800, 0x10000};
-  if (length == 1 || length > 4 || rest.size() + 1 < static_cast<std::size_t>(length)) {
-    return 0;
-  }
-  char32_t character = lead & (0x7fU >> length);
-  for (int i = 1; i < length; ++i) {
-    const auto byte = static_cast<unsigned char>(rest.front());
-    rest.remove_prefix(1);
-    if ((byte & 0xc0) != 0x80) {
-      return 0;
-    }
-    character = (character << 6) | (byte & 0x3fU);
-  }
-  const bool is_surrogate = character >= 0xd800 && character < 0xe000;
-  const bool is_none = character == 0xfffe || character == 0xffff || character > 0x10ffff;
-  return character < kLeast.at(static_cast<std::size_t>(length)) || is_surrogate || is_none
-             ? 0
-             : character;
+  const char32_t character = rest.empty() ? 0 : TakeCodePoint(rest).value_or(0);
+  return character == 0xfffe || character == 0xffff ? 0 : character;
 }
 
 bool IsIgnoredByHfs(char32_t c) {
@@ -118,7 +91,7 @@ bool IsHfsDotFile(std::string_view name, std::string_view word) {
   }
   for (const char wanted : word) {
     const char32_t c = TakeHfsCharacter(name);
-    if (c > 127 || ToLower(static_cast<char>(c)) != wanted) {
+    if (c > 127 || absl::ascii_tolower(static_cast<unsigned char>(c)) != wanted) {
       return false;
     }
   }

@@ -1,5 +1,7 @@
 #include "git/object/fsck_levels.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 
 #include "base/bytes.h"
@@ -38,8 +40,7 @@ FsckLevel FirstLevel(FsckKind kind, std::optional<bool> fsck_objects) {
 }
 
 bool IsSameWord(std::string_view a, std::string_view b) {
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; };
-  return std::ranges::equal(a, b, {}, lower, lower);
+  return std::ranges::equal(a, b, {}, absl::ascii_tolower, absl::ascii_tolower);
 }
 
 }  // namespace

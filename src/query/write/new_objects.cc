@@ -4,8 +4,6 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <bit>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -16,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/utf8.h"
 #include "git/object/parsed_object.h"
 #include "git/pack/pack_writer.h"
 #include "git/ref_name.h"
@@ -58,22 +57,10 @@ Result<std::string> CleanIdentityLine(std::string_view role, Identity who) {
 
 // The size of the first character, or 0 if Git does not take it for UTF-8.
 std::size_t CharacterBytes(std::string_view text) {
-  static constexpr std::array<std::uint32_t, 5> kLeast = {0, 0, 0x80, 0x800, 0x10000};
-  const auto first = static_cast<unsigned char>(text.front());
-  const auto size = static_cast<std::size_t>(std::countl_one(first));
-  if (size < 2 || size > 4 || size > text.size()) {
-    return size == 0 ? 1 : 0;
-  }
-  std::uint32_t point = first & (0x7fU >> size);
-  for (const char c : text.substr(1, size - 1)) {
-    if ((static_cast<unsigned char>(c) & 0xc0U) != 0x80) {
-      return 0;
-    }
-    point = point << 6U | (static_cast<unsigned char>(c) & 0x3fU);
-  }
-  const bool is_no_character = (point >= 0xd800 && point <= 0xdfff) ||
-                               (point >= 0xfdd0 && point <= 0xfdef) || (point & 0xfffeU) == 0xfffe;
-  return point < kLeast.at(size) || point > 0x10ffff || is_no_character ? 0 : size;
+  std::string_view rest = text;
+  const char32_t point = TakeCodePoint(rest).value_or(0);
+  const bool is_no_character = (point >= 0xfdd0 && point <= 0xfdef) || (point & 0xfffeU) == 0xfffe;
+  return is_no_character ? 0 : text.size() - rest.size();
 }
 
 std::string WithLatin1Converted(std::string_view text) {

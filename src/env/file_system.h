@@ -69,6 +69,12 @@ class FileSystem {
 
   // Names (not paths) in the directory, without "." and "..", sorted.
   virtual Result<std::vector<std::string>> List(const std::string& path) = 0;
+  // Works like List(), but returns no names if the directory does not exist.
+  Result<std::vector<std::string>> ListIfPresent(const std::string& path) {
+    Result<std::vector<std::string>> names = List(path);
+    return !names && names.error().code() == Code::kNotFound ? std::vector<std::string>()
+                                                             : std::move(names);
+  }
 
   // fsync of one file, or of one directory's names.
   virtual Status Sync(const std::string& path) = 0;

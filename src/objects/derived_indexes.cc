@@ -7,11 +7,7 @@ namespace quorate::objects {
 Result<std::vector<std::string>> ListDerivedIndexes(env::FileSystem& files,
                                                     const std::string& objects) {
   std::vector<std::string> paths;
-  Result<std::vector<std::string>> names = files.List(objects + "/pack");
-  if (!names && names.error().code() == Code::kNotFound) {
-    return paths;
-  }
-  for (const std::string& name : QUORATE_TRY(names)) {
+  for (const std::string& name : QUORATE_TRY(files.ListIfPresent(objects + "/pack"))) {
     if (name.starts_with("multi-pack-index") && !name.ends_with(".lock")) {
       paths.push_back(objects + "/pack/" + name);
     }

@@ -397,11 +397,7 @@ Status ObjectStore::DropStagedExcept(const std::vector<NamedPack>& named) {
     // The redo may have installed it for an earlier entry that names it, too.
     impl_->pack_table.KeepFor(internal::InstalledName(pack.digest), pack.entry);
   }
-  Result<std::vector<std::string>> names = impl_->files.List(impl_->staged());
-  if (!names && names.error().code() == Code::kNotFound) {
-    return Ok();  // The store has no objects yet.
-  }
-  for (const std::string& name : QUORATE_TRY(names)) {
+  for (const std::string& name : QUORATE_TRY(impl_->files.ListIfPresent(impl_->staged()))) {
     const std::string hex = name.substr(0, name.find('.'));
     const std::optional<std::string> raw = HexDecode(hex);
     Sha256Digest digest;

@@ -24,10 +24,10 @@ class UnsettledSearch {
 
   // Files move from incoming/ to staged/, so this order misses none.
   Result<UnsettledFiles> Run() {
-    for (const std::string& name : QUORATE_TRY(ListIfThere("incoming"))) {
+    for (const std::string& name : QUORATE_TRY(files_.ListIfPresent(root_ + "incoming"))) {
       QUORATE_TRY(AddIncoming(name));
     }
-    for (const std::string& name : QUORATE_TRY(ListIfThere("staged"))) {
+    for (const std::string& name : QUORATE_TRY(files_.ListIfPresent(root_ + "staged"))) {
       if (name.ends_with(".pack")) {
         AddPack("staged/" + name, "staged/" + name.substr(0, name.rfind('.')) + ".idx");
       }
@@ -36,12 +36,6 @@ class UnsettledSearch {
   }
 
  private:
-  Result<std::vector<std::string>> ListIfThere(const std::string& folder) const {
-    Result<std::vector<std::string>> names = files_.List(root_ + folder);
-    return !names && names.error().code() == Code::kNotFound ? std::vector<std::string>()
-                                                             : std::move(names);
-  }
-
   Status AddIncoming(const std::string& name) {
     const std::string path = "incoming/" + name;
     if (name.starts_with("lfs-")) {
@@ -50,7 +44,7 @@ class UnsettledSearch {
       AddPack(path, std::nullopt);
     } else if (HexDecode(name)) {  // A quarantine.
       const std::string packs = path + "/objects/pack/";
-      const std::vector<std::string> names = QUORATE_TRY(ListIfThere(packs));
+      const std::vector<std::string> names = QUORATE_TRY(files_.ListIfPresent(root_ + packs));
       const auto index =
           std::ranges::find_if(names, [](const std::string& one) { return one.ends_with(".idx"); });
       AddPack(path, index == names.end() ? std::nullopt : std::optional(packs + *index));

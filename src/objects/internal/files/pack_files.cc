@@ -124,11 +124,7 @@ std::uint64_t CountBytes(const std::vector<PackFile>& packs) {
 
 Result<std::vector<PackFile>> ListPacks(env::FileSystem& files, const std::string& directory) {
   std::vector<PackFile> packs;
-  Result<std::vector<std::string>> names = files.List(directory);
-  if (!names && names.error().code() == Code::kNotFound) {
-    return packs;
-  }
-  for (const std::string& name : QUORATE_TRY(names)) {
+  for (const std::string& name : QUORATE_TRY(files.ListIfPresent(directory))) {
     if (!name.ends_with(kIndexSuffix)) {
       continue;
     }

@@ -15,12 +15,7 @@ constexpr std::string_view kSuffix = ".unsynced";
 
 Status UnsyncedPacks::SetAside(Lsn durable) {
   set_aside_.clear();
-  Result<std::vector<std::string>> names = files_.List(packs_);
-  if (!names && names.error().code() == Code::kNotFound) {
-    return Ok();
-  }
-  QUORATE_TRY(names);
-  for (const std::string& name : *names) {
+  for (const std::string& name : QUORATE_TRY(files_.ListIfPresent(packs_))) {
     if (name.ends_with(kSuffix)) {  // Of a start that was cut off.
       set_aside_.insert(name);
       continue;

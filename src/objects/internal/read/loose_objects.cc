@@ -78,12 +78,7 @@ Result<std::optional<git::Object>> LooseObjects::Find(const git::ObjectId& id,
 Result<std::vector<git::ObjectId>> LooseObjects::List(std::size_t count_max) {
   constexpr std::size_t kDirectoryNameSize = 2;
   std::vector<git::ObjectId> ids;
-  Result<std::vector<std::string>> directories = files_.List(objects_);
-  if (!directories && directories.error().code() == Code::kNotFound) {
-    return ids;
-  }
-  QUORATE_TRY(directories);
-  for (const std::string& directory : *directories) {
+  for (const std::string& directory : QUORATE_TRY(files_.ListIfPresent(objects_))) {
     if (directory.size() != kDirectoryNameSize) {
       continue;
     }

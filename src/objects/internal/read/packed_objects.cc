@@ -185,13 +185,9 @@ Result<std::shared_ptr<const PackedObjects::PackList>> PackedObjects::CurrentLis
   if (list_ != nullptr) {
     return list_;
   }
-  Result<std::vector<std::string>> names = files_.List(directory_);
-  if (!names && names.error().code() == Code::kNotFound) {
-    names = std::vector<std::string>();
-  }
   std::map<std::string, PackList::Shared> present;
   std::vector<PackList::Shared> packs;
-  for (const std::string& file : QUORATE_TRY(std::move(names))) {
+  for (const std::string& file : QUORATE_TRY(files_.ListIfPresent(directory_))) {
     if (file.ends_with(kIndex)) {
       const std::string name = file.substr(0, file.size() - kIndex.size());
       const auto known = open_.find(name);

@@ -125,11 +125,8 @@ Status CopySidePack(StoreContext& context, const NamedPack& pack, const ReadPiec
 Result<std::vector<StoredFile>> ListObjectFiles(const StoreContext& context) {
   std::vector<StoredFile> found;
   const auto add = [&](const std::string& folder, const auto& wanted) -> Status {
-    Result<std::vector<std::string>> names = context.files.List(context.objects() + "/" + folder);
-    if (!names && names.error().code() == Code::kNotFound) {
-      return Ok();
-    }
-    for (const std::string& name : QUORATE_TRY(names)) {
+    for (const std::string& name :
+         QUORATE_TRY(context.files.ListIfPresent(context.objects() + "/" + folder))) {
       if (wanted(name)) {
         const std::string path = folder + "/" + name;
         const std::uint64_t size =
@@ -153,11 +150,7 @@ Result<std::vector<StoredFile>> ListObjectFiles(const StoreContext& context) {
     }
   }
   // A store may still have loose objects.
-  Result<std::vector<std::string>> folders = context.files.List(context.objects());
-  if (!folders && folders.error().code() == Code::kNotFound) {
-    return found;
-  }
-  for (const std::string& folder : QUORATE_TRY(folders)) {
+  for (const std::string& folder : QUORATE_TRY(context.files.ListIfPresent(context.objects()))) {
     if (folder.size() == 2 && IsHex(folder)) {
       QUORATE_TRY(add(folder, [](const std::string& name) { return IsHex(name); }));
     }

@@ -32,11 +32,7 @@ Status PackTable::AddToInventory(const std::string& pack, Lsn entry) {
 
 Status PackTable::AdoptPacks() {
   const MutexLock lock(mutex_);  // No pack is retired or removed meanwhile.
-  Result<std::vector<std::string>> names = context_.files.List(context_.packs());
-  if (!names && names.error().code() == Code::kNotFound) {
-    return Ok();
-  }
-  for (const std::string& name : QUORATE_TRY(names)) {
+  for (const std::string& name : QUORATE_TRY(context_.files.ListIfPresent(context_.packs()))) {
     const std::string pack = name.substr(0, name.rfind('.'));
     if (name.starts_with("pack-") && name.ends_with(".idx") && !retired_.contains(pack)) {
       context_.inventory.AdoptPack(pack);

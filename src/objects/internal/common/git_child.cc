@@ -7,22 +7,20 @@
 #include "git/memory_settings.h"
 
 namespace quorate::objects::internal {
-namespace {
 
-bool WritesOrIndexesPack(const std::vector<std::string>& arguments) {
+std::string CommandOf(const std::vector<std::string>& arguments) {
   std::size_t at = 0;
   while (at + 2 < arguments.size() && arguments[at] == "-c") {
     at += 2;
   }
-  return at < arguments.size() &&
-         (arguments[at] == "pack-objects" || arguments[at] == "index-pack");
+  return at < arguments.size() ? arguments[at] : "";
 }
 
-}  // namespace
-
 env::ChildOptions GitChild(const GitPlace& place, std::vector<std::string> arguments) {
+  const std::string command = CommandOf(arguments);
   std::vector<std::string> variables = git::ConfigVariables(
-      WritesOrIndexesPack(arguments) ? git::PackingSettings() : git::CacheSettings());
+      command == "pack-objects" || command == "index-pack" ? git::PackingSettings()
+                                                           : git::CacheSettings());
   variables.insert(variables.end(),
                    {"GIT_DIR=" + place.git_dir, "GIT_OBJECT_DIRECTORY=" + place.objects});
   env::ChildOptions options = git::MakeCommand(std::move(arguments), std::move(variables));

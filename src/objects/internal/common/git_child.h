@@ -21,6 +21,9 @@ struct GitPlace {
   std::uint64_t file_bytes_max = 0;         // The most bytes of a written file, or 0 for no limit.
 };
 
+// Returns the first argument after the options "-c NAME=VALUE".
+std::string CommandOf(const std::vector<std::string>& arguments);
+
 // Returns the options for a `git` process whose stdin, stdout and stderr are pipes. In a small container the process
 // gets smaller caches.
 env::ChildOptions GitChild(const GitPlace& place, std::vector<std::string> arguments);

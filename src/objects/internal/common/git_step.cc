@@ -12,15 +12,6 @@ constexpr std::size_t kOutputPieceBytes = 64 << 10;
 constexpr std::size_t kGitMessageBytesMax = 300;
 constexpr int kKilledForFileSize = 128 + SIGXFSZ;
 
-// The first argument after the options "-c NAME=VALUE".
-std::string CommandOf(const std::vector<std::string>& arguments) {
-  std::size_t at = 0;
-  while (at + 2 < arguments.size() && arguments[at] == "-c") {
-    at += 2;
-  }
-  return arguments[at];
-}
-
 }  // namespace
 
 Result<std::unique_ptr<GitStep>> GitStep::Start(env::ChildLauncher& children, const GitPlace& place,

@@ -127,7 +127,7 @@ TEST_F(ClientInteropTest, PushOfTheClientIsParsedAndItsReportUnderstood) {
       {.service = Service::kReceivePack, .agent = "quorate/1", .service_header = false}, answer);
   writer.Finish();
   answer += RenderPushReport(
-      {.report_status = true, .report_status_v2 = true, .side_band_64k = true},
+      {.report_status = true, .side_band_64k = true},
       {.commands = {{.ref = "refs/heads/main"},
                     {.ref = "refs/heads/side", .refusal = std::string(reason::kHookDeclined)}}});
 
@@ -143,7 +143,7 @@ TEST_F(ClientInteropTest, PushOfTheClientIsParsedAndItsReportUnderstood) {
   ASSERT_TRUE(parser.Feed(rest));
   ASSERT_TRUE(parser.complete());
   const PushRequest& request = parser.request();
-  EXPECT_TRUE(request.capabilities.report_status_v2);
+  EXPECT_TRUE(request.capabilities.report_status);
   EXPECT_TRUE(request.capabilities.side_band_64k);
   EXPECT_EQ(request.push_options, std::vector<std::string>{"ci.skip"});
   ASSERT_EQ(request.commands.size(), 2u);

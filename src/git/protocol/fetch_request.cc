@@ -94,11 +94,9 @@ Status V2RequestParser::OnLine(std::string_view line) {
     head_.agent = SanitizedToken(value);
   } else if (key == "session-id") {
     head_.session_id = SanitizedToken(value);
-  } else if (key == "server-option") {
-    head_.server_options.emplace_back(value);
   } else if (key == "object-format") {
     client_format_ = QUORATE_TRY(ParseClientFormat(value));
-  } else {
+  } else if (key != "server-option") {
     return UnknownCapability(line);
   }
   return Ok();

@@ -26,8 +26,7 @@ enum class V2Command : std::uint8_t { kNone, kLsRefs, kFetch, kObjectInfo };
 struct V2RequestHead {
   V2Command command = V2Command::kNone;  // kNone: only a flush, which ends the conversation.
   bool has_arguments = false;  // The head ended with a delimiter. Arguments and a flush follow.
-  std::vector<std::string> server_options{};
-  std::string agent{};  // Both sanitised.
+  std::string agent{};         // Both sanitised.
   std::string session_id{};
 };
 

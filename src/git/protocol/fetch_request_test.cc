@@ -37,9 +37,6 @@ std::string Describe(const V2RequestParser& parser) {
   out += parser.head().has_arguments ? "+" : "";
   out += parser.head().agent.empty() ? "" : " agent=" + parser.head().agent;
   out += parser.head().session_id.empty() ? "" : " session=" + parser.head().session_id;
-  for (const std::string& option : parser.head().server_options) {
-    out += " option=" + option;
-  }
   return out;
 }
 
@@ -71,8 +68,7 @@ TEST(V2RequestTest, HeadEndsAtTheDelimiterAndTheBytesAreKept) {
                            Pkt("session-id=s") + "0001" + Pkt("thin-pack") + "0000";
 
   for (const std::size_t piece : {1u, 3u, 20u, 1000u}) {
-    EXPECT_EQ(Parse(body, piece),
-              "fetch+ agent=git/2.39.5.(x) session=s option=a=b | 000dthin-pack0000");
+    EXPECT_EQ(Parse(body, piece), "fetch+ agent=git/2.39.5.(x) session=s | 000dthin-pack0000");
   }
 }
 

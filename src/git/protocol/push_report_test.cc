@@ -28,11 +28,6 @@ TEST(PushReportTest, PlainReportStatus) {
   EXPECT_EQ(RenderPushReport({.report_status = true}, SampleReport()), kSampleV1);
 }
 
-TEST(PushReportTest, SecondVersionHasTheSameLines) {
-  EXPECT_EQ(RenderPushReport({.report_status = true, .report_status_v2 = true}, SampleReport()),
-            kSampleV1);
-}
-
 TEST(PushReportTest, SidebandWrapsTheReportAndEndsWithAFlush) {
   EXPECT_EQ(RenderPushReport({.report_status = true, .side_band_64k = true}, SampleReport()),
             "0065\1" + kSampleV1 + "0000");

@@ -183,11 +183,8 @@ Status PushRequestParser::OnCapabilities(std::string_view list) {
     std::string_view value = TakeLine(list, ' ');
     const std::string_view key = TakeLine(value, '=');
     known.report_status |= key == "report-status" || key == "report-status-v2";
-    known.report_status_v2 |= key == "report-status-v2";
     known.side_band_64k |= key == "side-band-64k";
     known.atomic |= key == "atomic";
-    known.delete_refs |= key == "delete-refs";
-    known.ofs_delta |= key == "ofs-delta";
     known.quiet |= key == "quiet";
     known.push_options |= key == "push-options";
     if (key == "agent") {

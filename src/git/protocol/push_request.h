@@ -28,12 +28,9 @@
 namespace quorate::git {
 
 struct PushCapabilities {
-  bool report_status = false;  // Also when only report_status_v2 was asked for.
-  bool report_status_v2 = false;
+  bool report_status = false;  // Also when only report-status-v2 was asked for.
   bool side_band_64k = false;
   bool atomic = false;
-  bool delete_refs = false;
-  bool ofs_delta = false;
   bool quiet = false;
   bool push_options = false;
   std::string agent{};  // Both sanitised.

@@ -24,11 +24,8 @@ std::string Describe(const PushRequest& request) {
   std::string out = "caps:";
   const auto add = [&](bool is_set, const char* name) { out += is_set ? name : ""; };
   add(known.report_status, " report");
-  add(known.report_status_v2, " v2");
   add(known.side_band_64k, " sideband");
   add(known.atomic, " atomic");
-  add(known.delete_refs, " delete");
-  add(known.ofs_delta, " ofs");
   add(known.quiet, " quiet");
   add(known.push_options, " options");
   out += known.agent.empty() ? "" : " agent=" + known.agent;
@@ -85,7 +82,7 @@ TEST(PushRequestTest, WholeRequestIsReadHoweverItArrives) {
   for (const std::size_t piece : {1u, 2u, 5u, 64u, 10000u}) {
     const Outcome outcome = Parse(body, piece);
     EXPECT_EQ(outcome.text,
-              "caps: report v2 sideband atomic quiet options agent=git/2.39.5 session=x.y\n"
+              "caps: report sideband atomic quiet options agent=git/2.39.5 session=x.y\n"
               "shallow aaaa\n"
               "0000 aaaa refs/heads/new\n"
               "aaaa bbbb refs/heads/old\n"

@@ -19,6 +19,7 @@
 #include "env/testing/paths_below.h"
 #include "env/testing/temporary_folder.h"
 #include "git/testing/pack_builder.h"
+#include "objects/testing/read_object.h"
 #include "txn/blocking.h"
 #include "txn/testing/await_commit.h"
 
@@ -148,7 +149,7 @@ TEST_P(FailedSyncTest, TheProcessEndsAndTheLogStillHasTheObjects) {
   const auto repository = world.Find("a");
   ASSERT_TRUE(repository) << repository.error().ToString();
   for (const git::ObjectId& id : {push_.commit, push_.tree, push_.blob}) {
-    EXPECT_TRUE((*repository)->objects().Read(id));
+    EXPECT_TRUE(objects::ReadObject((*repository)->objects(), id));
   }
   EXPECT_TRUE(World::Write(**repository, "k", "v"));
 }

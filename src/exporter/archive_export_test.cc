@@ -8,6 +8,7 @@
 
 #include "exporter/testing/export_fixture.h"
 #include "git/pack/pack_reader.h"
+#include "objects/testing/read_object.h"
 
 namespace quorate::exporter {
 namespace {
@@ -18,9 +19,10 @@ class ArchiveExportTest : public ExportFixture {
   void Spoil(const Handle& repository, const git::ObjectId& commit) {
     for (const std::string& name : FilesOf(repository->partition(), ".pack")) {
       std::string pack = files_.Read(name).value();
-      const auto objects = git::ReadPack(
-          commit.format(), pack, {},
-          [&](const git::ObjectId& id, std::size_t) { return repository->objects().Read(id); });
+      const auto objects =
+          git::ReadPack(commit.format(), pack, {}, [&](const git::ObjectId& id, std::size_t) {
+            return objects::ReadObject(repository->objects(), id);
+          });
       for (const git::UnpackedObject& object : objects.value()) {
         if (object.id == commit) {
           pack.at(object.stored.offset + 4) ^= '\xff';

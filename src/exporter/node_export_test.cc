@@ -9,6 +9,7 @@
 #include "exporter/testing/export_fixture.h"
 #include "git/pack/pack_index.h"
 #include "objects/git_lfs_layout.h"
+#include "objects/testing/read_object.h"
 
 namespace quorate::exporter {
 namespace {
@@ -372,7 +373,7 @@ TEST_F(NodeExportTest, APurgedObjectDoesNotReturnAsAnotherType) {
   ASSERT_TRUE(archive::RecordPurge(world_.node->meta(), repository_->partition(), {secret},
                                    world_.wall.Now(), {}));
   AddTails(data, 1, 2);
-  const std::string content = repository_->objects().Read(secret).value().content;
+  const std::string content = objects::ReadObject(repository_->objects(), secret).value().content;
   Spoil(data, chain.commits[0]);
   ASSERT_TRUE(std::filesystem::remove(Spoil(data, secret, 0, 0x20) + ".idx"));
   FromNode(data);

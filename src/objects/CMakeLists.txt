@@ -237,7 +237,7 @@ quorate_module(objects
   PRIVATE_EXTERNAL absl::cleanup fmt::fmt)
 
 quorate_testing(objects
-  HEADERS testing/fake_packs.h testing/fetch_world.h testing/memory_source.h testing/object_store_fixture.h testing/odd_entries.h testing/store_life.h
+  HEADERS testing/fake_packs.h testing/fetch_world.h testing/memory_source.h testing/object_store_fixture.h testing/odd_entries.h testing/read_object.h testing/store_life.h
   SOURCES testing/fake_packs.cc testing/store_life.cc
   DEPS env_testing git_testing)
 

@@ -1,7 +1,6 @@
 #include "objects/object_store.h"
 
 #include <algorithm>
-#include <limits>
 #include <map>
 #include <set>
 #include <utility>
@@ -93,15 +92,6 @@ Result<bool> ObjectStore::Contains(const git::ObjectId& id) {
 Result<std::optional<git::Object>> ObjectStore::Find(const git::ObjectId& id,
                                                      std::uint64_t size_max) {
   return impl_->reader.Find(id, size_max);
-}
-
-Result<git::Object> ObjectStore::Read(const git::ObjectId& id) {
-  std::optional<git::Object> object =
-      QUORATE_TRY(Find(id, std::numeric_limits<std::uint64_t>::max()));
-  if (!object) {
-    return Error(Code::kNotFound, "object " + id.ToHex() + " does not exist");
-  }
-  return *std::move(object);
 }
 
 std::unique_ptr<FetchSource> ObjectStore::NewFetchSource() {

@@ -195,9 +195,6 @@ class ObjectStore final : public PackInstaller {
   // Returns the object, or nullopt if it does not exist. Fails with kCorruption if its bytes do not hash to its id.
   // Fails with kResourceExhausted, without reading the object, if it is larger than `size_max`.
   Result<std::optional<git::Object>> Find(const git::ObjectId& id, std::uint64_t size_max);
-  // Returns the object. Fails with kNotFound if it does not exist, and with kCorruption if its bytes do not hash to its
-  // id.
-  Result<git::Object> Read(const git::ObjectId& id);
   // Returns a source for one fetch that is answered in process. The store must outlive the source. Like a GitHold, the
   // source delays the removal of files.
   std::unique_ptr<FetchSource> NewFetchSource();

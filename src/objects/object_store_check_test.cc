@@ -12,6 +12,7 @@
 #include "objects/object_store.h"
 #include "objects/testing/object_store_fixture.h"
 #include "objects/testing/odd_entries.h"
+#include "objects/testing/read_object.h"
 
 namespace quorate::objects {
 namespace {
@@ -39,7 +40,7 @@ TEST_P(PackCheckTest, ThinPackIsCheckedAndInstalledAgainstTheStore) {
   const git::ObjectId commit = builder.Commit({.tree = tree, .parents = {first.commit}});
   const PackRecord record = Install(builder.Finish());
 
-  EXPECT_EQ(store_->Read(blob).value().content, text + "more\n");
+  EXPECT_EQ(ReadObject(*store_, blob).value().content, text + "more\n");
   EXPECT_TRUE(Install(record, nullptr));
   ExpectSound({commit});
 }
@@ -257,7 +258,7 @@ TEST_P(PackCheckTest, ObjectThatIsThereTwiceIsTaken) {
                             {{"100644", "a", blob}, {"100644", "b", next}, {"100644", "c", thin}}),
                         .parents = {tip}});
     Install(builder.Finish());
-    EXPECT_EQ(store_->Read(next).value().content, text + name + "next");
+    EXPECT_EQ(ReadObject(*store_, next).value().content, text + name + "next");
   }
   ExpectSound({tip});
 }
@@ -347,7 +348,7 @@ TEST_P(PackCheckTest, UnpackedTooLargeForMemoryGoesToGit) {
   const PackRecord record = Install(builder.Finish());
   EXPECT_FALSE(record.inline_bytes.empty());
   EXPECT_EQ(Packs(), 1U);
-  EXPECT_EQ(store_->Read(blob).value().content.size(), std::size_t{17} << 20);
+  EXPECT_EQ(ReadObject(*store_, blob).value().content.size(), std::size_t{17} << 20);
   EXPECT_TRUE(Install(record, nullptr));
   ExpectSound({commit});
 }

@@ -13,6 +13,7 @@
 #include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
 #include "objects/testing/object_store_fixture.h"
+#include "objects/testing/read_object.h"
 
 namespace quorate::objects {
 namespace {
@@ -49,13 +50,13 @@ TEST_P(ObjectStoreTest, SmallPushStaysInMemoryUntilAFlush) {
   receiver_.reset();
 
   EXPECT_TRUE(Has(push.commit));
-  EXPECT_EQ(store_->Read(push.blob).value().content, "hello\n");
-  EXPECT_EQ(store_->Read(push.tree).value().type, git::ObjectType::kTree);
+  EXPECT_EQ(ReadObject(*store_, push.blob).value().content, "hello\n");
+  EXPECT_EQ(ReadObject(*store_, push.tree).value().type, git::ObjectType::kTree);
   EXPECT_EQ(Packs(), 0U);
   ExpectSound({push.commit});  // Git needs files.
   EXPECT_EQ(Files().size(), 2U);
   EXPECT_EQ(Packs(), 1U);
-  EXPECT_EQ(store_->Read(push.blob).value().content, "hello\n");
+  EXPECT_EQ(ReadObject(*store_, push.blob).value().content, "hello\n");
 }
 
 TEST_P(ObjectStoreTest, ManySmallPushesBecomeFewPacks) {
@@ -132,7 +133,7 @@ TEST_P(ObjectStoreTest, RedoRepairsWhatAPowerCutEmptied) {
   ASSERT_TRUE(Install(record, nullptr));
   ASSERT_TRUE(store_->DropStagedExcept({}));
 
-  EXPECT_EQ(store_->Read(push.blob).value().content, "hello\n");
+  EXPECT_EQ(ReadObject(*store_, push.blob).value().content, "hello\n");
   ExpectSound({push.commit});
 }
 
@@ -187,7 +188,7 @@ TEST_P(ObjectStoreTest, RedoOfAPackIgnoresATornLooseCopyOfItsObject) {
   const Status redone = Install(record, nullptr);
 
   ASSERT_TRUE(redone) << redone.error().ToString();
-  EXPECT_EQ(store_->Read(packs.shared).value().content, RelatedPacks::kContent);
+  EXPECT_EQ(ReadObject(*store_, packs.shared).value().content, RelatedPacks::kContent);
 }
 
 TEST_P(ObjectStoreTest, RedoFindsDeltaBasesInAPackThatItRepaired) {
@@ -390,14 +391,14 @@ TEST_P(ObjectStoreTest, ObjectThatDoesNotHashToItsNameIsCorruption) {
   const git::SmallPush two = Small("two\n");
   Install(one.pack);
   WriteLoose(two.blob, git::ObjectType::kBlob, "one\n");
-  EXPECT_EQ(store_->Read(two.blob).error().code(), Code::kCorruption);
-  EXPECT_EQ(store_->Read(one.blob).value().content, "one\n");
+  EXPECT_EQ(ReadObject(*store_, two.blob).error().code(), Code::kCorruption);
+  EXPECT_EQ(ReadObject(*store_, one.blob).value().content, "one\n");
 }
 
 TEST_P(ObjectStoreTest, LooseObjectsOfEarlierReleasesAreFound) {
   const git::ObjectId id = git::HashObject(GetParam(), git::ObjectType::kBlob, "old\n").value();
   WriteLoose(id, git::ObjectType::kBlob, "old\n");
-  EXPECT_EQ(store_->Read(id).value().content, "old\n");
+  EXPECT_EQ(ReadObject(*store_, id).value().content, "old\n");
 }
 
 TEST_P(ObjectStoreTest, PacksThatHousekeepingReplacedAreForgotten) {
@@ -415,7 +416,7 @@ TEST_P(ObjectStoreTest, PacksThatHousekeepingReplacedAreForgotten) {
   fs::remove(objects + "/pack/pack-" + record.digest.ToHex() + ".idx");
   fs::remove(objects + "/pack/pack-" + record.digest.ToHex() + ".pack");
   EXPECT_EQ(Packs(), 1U);
-  EXPECT_EQ(store_->Read(large).value().type, git::ObjectType::kCommit);
+  EXPECT_EQ(ReadObject(*store_, large).value().type, git::ObjectType::kCommit);
   ExpectSound({large});
 }
 

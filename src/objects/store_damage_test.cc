@@ -11,6 +11,7 @@
 #include "objects/query_source.h"
 #include "objects/store_source.h"
 #include "objects/testing/object_store_fixture.h"
+#include "objects/testing/read_object.h"
 
 namespace quorate::objects {
 namespace {
@@ -106,7 +107,7 @@ TEST_P(StoreDamageTest, AStoreThatLostAFileIsTheSourceOfNothing) {
 
 TEST_P(StoreDamageTest, EachReaderReportsARottenBlob) {
   Rot(first_.blob);
-  EXPECT_TRUE(Reports(store_->Read(first_.blob)));
+  EXPECT_TRUE(Reports(ReadObject(*store_, first_.blob)));
   EXPECT_TRUE(Reports(store_->NewQuerySource()->Find(first_.blob, 1000)));
   EXPECT_TRUE(Reports(Archive()));
   EXPECT_TRUE(Reports(StoreSource::Open(*store_, {files_, children_, random_}, {})
@@ -115,7 +116,7 @@ TEST_P(StoreDamageTest, EachReaderReportsARottenBlob) {
   store_->damage().ExaminePacks();
   EXPECT_GT(std::exchange(reports_, 0), 0);
   Install(Small("third", {second_.commit}).pack);
-  EXPECT_TRUE(store_->Read(second_.blob));
+  EXPECT_TRUE(ReadObject(*store_, second_.blob));
   EXPECT_EQ(reports_, 0) << "these have not met it";
   ASSERT_TRUE(store_->Flush());
   EXPECT_TRUE(Reports(Repack()));

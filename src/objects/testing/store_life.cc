@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "objects/internal/files/pack_files.h"
+#include "objects/testing/read_object.h"
 
 namespace quorate::objects {
 namespace {
@@ -187,7 +188,7 @@ void StoreLife::CheckIntact(const std::vector<SentPack>& all) {
   for (const SentPack& sent : all) {
     EXPECT_EQ(store_->Contains(sent.tip).value(), IsLogged(sent));
     for (const git::ObjectId& id : sent.objects) {
-      const Result<git::Object> object = store_->Read(id);
+      const Result<git::Object> object = ReadObject(*store_, id);
       EXPECT_TRUE(object || !IsLogged(sent)) << object.error().ToString();
     }
   }

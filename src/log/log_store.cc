@@ -66,18 +66,6 @@ Status LogStore::Bootstrap(StorageId storage_id, const Identity& identity,
   return Create(storage_id, identity, StateAt(kBootstrapPosition), kBootstrapPosition, conf_state);
 }
 
-Status LogStore::Join(StorageId storage_id, const Identity& identity) {
-  const std::optional<ReplicaId> tombstone = QUORATE_TRY(FindTombstone(storage_id));
-  if (tombstone && *tombstone >= identity.replica) {
-    return Error(
-        Code::kAlreadyExists,
-        fmt::format("partition {}: replica {} is not newer than replica {}, which was "
-                    "removed here",
-                    PartitionOf(storage_id).value, identity.replica.value, tombstone->value));
-  }
-  return Create(storage_id, identity, StateAt(Position{}), Position{}, "");
-}
-
 Status LogStore::Install(StorageId storage_id, const Identity& identity,
                          const consensus::HardState& hard_state, Position start,
                          const std::string& conf_state) {

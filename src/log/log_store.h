@@ -121,12 +121,6 @@ class LogStore {
   // Synced. Blocks. kAlreadyExists if the partition has an identity or a tombstone here.
   Status Bootstrap(StorageId storage_id, const Identity& identity, const std::string& conf_state);
 
-  // Creates the records of a new member of a group that exists on other nodes: an identity, an
-  // empty log at LSN 0, and an empty configuration. The leader will send it a checkpoint. Synced.
-  // Blocks. kAlreadyExists if the partition has an identity here, or a tombstone of this replica or
-  // of a later one.
-  Status Join(StorageId storage_id, const Identity& identity);
-
   // Creates the records of a replica whose state machine begins with a checkpoint at `start`, as of
   // which the configuration is. Synced. Blocks. kAlreadyExists if the partition has an identity here.
   Status Install(StorageId storage_id, const Identity& identity,

@@ -281,15 +281,15 @@ TEST_F(LogStoreTest, DestroyedPartitionLeavesOnlyATombstone) {
   EXPECT_EQ(store().Destroy(StorageId{9}).error().code(), Code::kNotFound);
 }
 
-TEST_F(LogStoreTest, OnlyANewerReplicaMayJoinAfterATombstone) {
+TEST_F(LogStoreTest, ANewerReplicaMayBeInstalledOnceAfterATombstone) {
   ASSERT_TRUE(store().Destroy(kA));
-  EXPECT_EQ(store().Join(kA, kStoredIdentity).error().code(), Code::kAlreadyExists);
-  ASSERT_TRUE(store().Join(kA, {.replica = ReplicaId{2}, .incarnation = 5}));
+  ASSERT_TRUE(store().Install(kA, {.replica = ReplicaId{2}, .incarnation = 5}, {}, {}, ""));
   const StoredLog stored = store().Load(kA).value();
   EXPECT_EQ(stored.identity.replica, ReplicaId{2});
   EXPECT_EQ(stored.last, Lsn{0});
   EXPECT_EQ(stored.conf_state, "");
-  EXPECT_EQ(store().Join(kA, {.replica = ReplicaId{3}}).error().code(), Code::kAlreadyExists);
+  EXPECT_EQ(store().Install(kA, {.replica = ReplicaId{3}}, {}, {}, "").error().code(),
+            Code::kAlreadyExists);
 }
 
 TEST_F(LogStoreTest, LoadFindsRecordsThatContradictOneAnother) {

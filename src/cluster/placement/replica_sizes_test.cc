@@ -48,7 +48,7 @@ class ReplicaSizesTest : public testing::Test {
 };
 
 TEST_F(ReplicaSizesTest, ARecordWithoutAReplicaIsDropped) {
-  ASSERT_TRUE(stores_.logs->Join(StorageId{5}, {.replica = ReplicaId{7}}));
+  ASSERT_TRUE(stores_.logs->Install(StorageId{5}, {.replica = ReplicaId{7}}, {}, {}, ""));
   ASSERT_TRUE(records_.SaveSize(PartitionId{5}, 1ULL << 30));
   ASSERT_TRUE(records_.SaveSize(PartitionId{6}, 1ULL << 30));
   sizes_.Poll({}, {});
@@ -62,7 +62,8 @@ TEST_F(ReplicaSizesTest, AFormerReplicaCountsUntilItsCopyIsThere) {
   ASSERT_NO_FATAL_FAILURE(SetAside(StorageId{6}, 2 << 20, 0));
   EXPECT_EQ(sizes_.MeasureLargestFormer(), 3U << 20);
 
-  ASSERT_TRUE(stores_.logs->Join(records_.StoredAs(PartitionId{5}), {.replica = ReplicaId{7}}));
+  ASSERT_TRUE(stores_.logs->Install(records_.StoredAs(PartitionId{5}), {.replica = ReplicaId{7}},
+                                    {}, {}, ""));
   EXPECT_EQ(sizes_.MeasureLargestFormer(), 2U << 20);
 
   ASSERT_TRUE(records_.DropSetAside(StorageId{6}));

@@ -22,7 +22,7 @@
 extern "C" {
 #endif
 
-#define QR_ABI_VERSION 1u
+#define QR_ABI_VERSION 2u
 
 typedef struct qr_node qr_node;
 typedef struct qr_ready_buf qr_ready_buf;
@@ -187,12 +187,10 @@ int qr_read_index(qr_node*, qr_slice ctx); /* ctx must be unique for ever */
 int qr_transfer_leader(qr_node*, uint64_t to);
 int qr_report_unreachable(qr_node*, uint64_t id);
 int qr_report_snapshot(qr_node*, uint64_t id, int failed);
-int qr_request_snapshot(qr_node*); /* follower: ask the leader for one (local data damaged) */
 int qr_ping(qr_node*);             /* leader: heart-beat now */
 /* follower: the leader of `term` has committed its entry at `index`; no effect unless it is in the log */
 int qr_learn_commit(qr_node*, uint64_t index, uint64_t term);
 int qr_forget_leader(qr_node*);    /* follower: the leader's process has ended; vote for others at once */
-int qr_trim_memory(qr_node*);      /* free empty in-flight windows (before hibernation) */
 
 /* --- output --- */
 

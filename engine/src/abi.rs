@@ -10,7 +10,7 @@ use crate::ready::ReadyBuf;
 use crate::storage::EntrySink;
 
 /// Grows with every change of a struct, a number or a meaning in the header.
-pub const ABI_VERSION: u32 = 1;
+pub const ABI_VERSION: u32 = 2;
 
 /// Borrowed bytes. An empty slice may have a null pointer.
 #[repr(C)]

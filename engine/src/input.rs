@@ -256,11 +256,6 @@ pub unsafe extern "C" fn qr_report_snapshot(node: *mut Node, id: u64, failed: c_
 }
 
 #[no_mangle]
-pub unsafe extern "C" fn qr_request_snapshot(node: *mut Node) -> c_int {
-    with(node, |node| status_of_result(node.raw.request_snapshot()))
-}
-
-#[no_mangle]
 pub unsafe extern "C" fn qr_ping(node: *mut Node) -> c_int {
     with(node, |node| {
         node.resumed.clear();
@@ -292,14 +287,6 @@ pub unsafe extern "C" fn qr_forget_leader(node: *mut Node) -> c_int {
             let term = raft.term;
             raft.become_follower(term, 0);
         }
-        OK
-    })
-}
-
-#[no_mangle]
-pub unsafe extern "C" fn qr_trim_memory(node: *mut Node) -> c_int {
-    with(node, |node| {
-        node.raw.raft.maybe_free_inflight_buffers();
         OK
     })
 }

@@ -115,21 +115,5 @@ TEST(CheckpointProbe, LostAndNeverReportedLeavesThePeerInSnapshotStateForEver) {
   EXPECT_EQ(net.at(3).disk().state, net.at(1).disk().state) << "the report sets it free";
 }
 
-TEST(CheckpointProbe, FollowerMayAskForOne) {
-  ProbeNet net({1, 2, 3}, kThreeVoters);
-  net.Elect(1);
-  ASSERT_TRUE(net.Propose(1, "a"));
-  net.Settle();
-  net.Ticks(4);
-  ASSERT_EQ(net.at(3).installs(), 0U);
-
-  ASSERT_TRUE(net.node(3).RequestCheckpoint());
-  net.Settle();
-  net.Ticks(6);
-
-  EXPECT_EQ(net.at(3).installs(), 1U);
-  EXPECT_EQ(net.at(3).disk().state, net.at(1).disk().state);
-}
-
 }  // namespace
 }  // namespace quorate::consensus::testing

@@ -131,9 +131,7 @@ TEST(PoisonProbe, EveryCallOfAFencedReplicaFails) {
   EXPECT_EQ(node.TransferLeader(ReplicaId{2}).error().code(), Code::kCorruption);
   EXPECT_EQ(node.ReportUnreachable(ReplicaId{2}).error().code(), Code::kCorruption);
   EXPECT_EQ(node.ReportSnapshot(ReplicaId{2}, true).error().code(), Code::kCorruption);
-  EXPECT_EQ(node.RequestCheckpoint().error().code(), Code::kCorruption);
   EXPECT_EQ(node.Ping().error().code(), Code::kCorruption);
-  EXPECT_EQ(node.TrimMemory().error().code(), Code::kCorruption);
   EXPECT_EQ(node.TakeReady().error().code(), Code::kCorruption);
   EXPECT_EQ(node.AdvanceAppend().error().code(), Code::kCorruption);
   EXPECT_EQ(node.OnPersist(1).error().code(), Code::kCorruption);

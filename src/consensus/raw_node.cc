@@ -306,10 +306,6 @@ Status RawNode::ReportSnapshot(ReplicaId peer, bool failed) {
   return state_->Call(qr_report_snapshot, peer.value, failed ? 1 : 0);
 }
 
-Status RawNode::RequestCheckpoint() {
-  return state_->Call(qr_request_snapshot);
-}
-
 Status RawNode::LearnCommit(Position entry) {
   return state_->Call(qr_learn_commit, entry.lsn.value, entry.term.value);
 }
@@ -320,10 +316,6 @@ Status RawNode::Ping() {
 
 Status RawNode::ForgetLeader() {
   return state_->Call(qr_forget_leader);
-}
-
-Status RawNode::TrimMemory() {
-  return state_->Call(qr_trim_memory);
 }
 
 bool RawNode::HasReady() const {

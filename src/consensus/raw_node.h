@@ -192,8 +192,6 @@ class RawNode {
   // Reports whether a message with is_snapshot was installed or failed. Call it for each such
   // message, or the engine sends the peer nothing more.
   Status ReportSnapshot(ReplicaId peer, bool failed);
-  // On a follower: asks the leader for a checkpoint, because local data is damaged.
-  Status RequestCheckpoint();
 
   // On a follower: the process of its leader has ended. It votes for another one at once, instead of
   // after an election timeout without the leader. Has no effect on other replicas.
@@ -205,8 +203,6 @@ class RawNode {
 
   // On a leader: sends a heartbeat to all members now.
   Status Ping();
-  // Frees idle buffers before the group goes to sleep.
-  Status TrimMemory();
 
   // --- Output ---
 

@@ -35,10 +35,9 @@ Result<std::optional<Tip>> ReadTip(const ArchiveFiles& files, PartitionId partit
     }
     memory.known->Erase(path);
   }
-  Result<StoredSegment> stored = ReadSegment(files, partition, name);
+  auto stored = QUORATE_TRY(UnlessDamaged(ReadSegment(files, partition, name)));
   if (!stored) {
-    return stored.error().code() == Code::kCorruption ? Result<std::optional<Tip>>(std::nullopt)
-                                                      : std::move(stored).error();
+    return std::optional<Tip>();
   }
   if (memory.known == nullptr || stored->file_bytes < kRememberedBytesMin || name.tag.empty()) {
     return std::optional(Tip::Of(name, *std::move(stored)));
@@ -223,11 +222,8 @@ Result<bool> ArchivedState::LookForLfsFiles(const ArchiveFiles& files, Partition
       ids.merge(one->lfs_files);
       continue;
     }
-    const Result<StoredSegment> read = ReadSegment(files, partition, name);
-    if (read) {
+    if (const auto read = QUORATE_TRY(UnlessDamaged(ReadSegment(files, partition, name)))) {
       ids.merge(LfsFilesOf(read->segment));
-    } else if (read.error().code() != Code::kCorruption) {
-      return read.error();
     }
   }
   bool lacks = false;

@@ -56,11 +56,8 @@ Status CheckIsNotSkipped(const ArchiveFiles& files, const ServerState& server) {
   if (!server.gap || !server.next) {
     return Ok();
   }
-  const Result<ManifestFile> next = ReadManifestFile(files, *server.next);
-  if (!next) {
-    return next.error().code() == Code::kCorruption ? Ok() : Status(next.error());
-  }
-  if (next->begins_term != 0 || next->follows.name != server.last.ToString()) {
+  const auto next = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files, *server.next)));
+  if (!next || next->begins_term != 0 || next->follows.name != server.last.ToString()) {
     return Ok();
   }
   return Error(Code::kInvalidArgument,
@@ -78,8 +75,7 @@ Status CheckIsPlaced(const ArchiveFiles& files, const ServerState& server) {
   }
   QUORATE_TRY(CheckIsNotSkipped(files, server));
   for (const auto& [name, span] : server.unplaced) {
-    const Result<ManifestFile> file = ReadManifestFile(files, name);
-    QUORATE_TRY(file || file.error().code() == Code::kCorruption ? Ok() : Status(file.error()));
+    const auto file = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files, name)));
     RecordChanges changes = file ? file->changes : RecordChanges();
     if (file && name.all) {
       ServerRecords records;
@@ -104,12 +100,9 @@ Result<bool> IsWhole(const ArchiveFiles& files, const std::vector<ManifestFileNa
   if (!server.damage.empty() || !server.next) {
     return server.damage.empty();
   }
-  const Result<ManifestFile> next = ReadManifestFile(files, *server.next);
-  if (!next) {
-    return next.error().code() == Code::kCorruption ? Result<bool>(false) : next.error();
-  }
-  return !next->is_manifest ||
-         std::ranges::count(names, next->follows.name, &ManifestFileName::ToString) > 0;
+  const auto next = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files, *server.next)));
+  return next && (!next->is_manifest ||
+                  std::ranges::count(names, next->follows.name, &ManifestFileName::ToString) > 0);
 }
 
 bool HasStepBack(const std::vector<ManifestFileName>& names) {
@@ -137,9 +130,9 @@ std::vector<ManifestFileName> KnownAt(std::vector<ManifestFileName> names, std::
 // for all of the gap.
 Status TakeRightsAfterGap(const ArchiveFiles& files, const ManifestFileName& next,
                           Contents& contents) {
-  const Result<ManifestFile> file = ReadManifestFile(files, next);
+  const auto file = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files, next)));
   if (!file || file->begins_term == 0) {
-    return file || file.error().code() == Code::kCorruption ? Ok() : Status(file.error());
+    return Ok();
   }
   ServerRecords later;
   file->ApplyTo(later);
@@ -193,10 +186,7 @@ void AddPurgedLfsFiles(const ServerRecords& records, const Dating& dating,
 Result<const ArchivedRepository*> FindRenamed(const ArchiveFiles& files,
                                               const ManifestFileName& later,
                                               const std::string& name, const Contents& contents) {
-  const Result<ManifestFile> file = ReadManifestFile(files, later);
-  if (!file && file.error().code() != Code::kCorruption) {
-    return file.error();
-  }
+  const auto file = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files, later)));
   ServerRecords records;
   if (file) {
     file->ApplyTo(records);

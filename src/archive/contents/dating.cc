@@ -90,9 +90,8 @@ Result<Dating> Dating::Read(const ArchiveFiles& files, const std::vector<Manifes
   for (std::size_t i = state.index + 1; i < end && names[i].timeline == state.last.timeline &&
                                         dating.watched_ - kWatchedFor < moment.unix_micros;
        ++i) {
-    const Result<ManifestFile> file = ReadManifestFile(files, names[i]);
+    const auto file = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files, names[i])));
     if (!file) {
-      QUORATE_TRY(file.error().code() == Code::kCorruption ? Ok() : Status(file.error()));
       break;
     }
     // The first files after a stop or pause may lack positions from before it.

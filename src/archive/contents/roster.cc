@@ -274,12 +274,10 @@ class RosterReader {
     bool listed = QUORATE_TRY(ParseRepositories(before.records)).contains(partition);
     for (std::size_t i = before.time.latest > from ? 0 : before.index + 1;
          !listed && i < manifests.size(); ++i) {
-      const Result<ManifestFile> file = ReadManifestFile(files_, manifests[i]);
+      const auto file = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files_, manifests[i])));
       ServerRecords records;
       if (file) {
         file->ApplyTo(records);
-      } else if (file.error().code() != Code::kCorruption) {
-        return file.error();
       }
       listed = records.contains(PositionKeyOf(partition)) ||
                QUORATE_TRY(ParseRepositories(records)).contains(partition);
@@ -288,10 +286,9 @@ class RosterReader {
   }
 
   Result<ByPartition> ReadLater(const ManifestFileName& next) const {
-    const Result<ManifestFile> file = ReadManifestFile(files_, next);
+    const auto file = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files_, next)));
     if (!file) {
-      return file.error().code() == Code::kCorruption ? FindBySegments(server_.time.earliest)
-                                                      : file.error();
+      return FindBySegments(server_.time.earliest);
     }
     ServerRecords records;
     file->ApplyTo(records);
@@ -305,9 +302,10 @@ class RosterReader {
     if (names.empty()) {
       return false;
     }
-    const Result<Segment> first = ReadFirstSegment(files_, repository.partition, names);
+    const auto first =
+        QUORATE_TRY(UnlessDamaged(ReadFirstSegment(files_, repository.partition, names)));
     if (!first) {
-      return first.error().code() == Code::kCorruption ? Result<bool>(false) : first.error();
+      return false;
     }
     const TimeSpan pushed = until_.unix_micros == kLatest
                                 ? dating_->Correct(first->changes.front().time_unix_micros)

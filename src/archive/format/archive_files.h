@@ -98,4 +98,13 @@ class ArchiveFiles {
 // Returns a kCorruption error that names the file.
 Error Damaged(std::string_view file, std::string_view what);
 
+// Returns nullopt if `read` has failed with kCorruption, and passes other errors on.
+template <class T>
+Result<std::optional<T>> UnlessDamaged(Result<T> read) {
+  if (!read && read.error().code() == Code::kCorruption) {
+    return std::optional<T>();
+  }
+  return std::optional<T>(QUORATE_TRY(std::move(read)));
+}
+
 }  // namespace quorate::archive

@@ -88,12 +88,8 @@ Result<std::optional<Segment>> ReadAnySegment(const ArchiveFiles& files, Partiti
   });
   names.resize(std::min(names.size(), kAttempts));
   for (const SegmentName& name : names) {
-    Result<StoredSegment> read = ReadSegment(files, partition, name);
-    if (read) {
+    if (auto read = QUORATE_TRY(UnlessDamaged(ReadSegment(files, partition, name)))) {
       return std::optional(std::move(read->segment));
-    }
-    if (read.error().code() != Code::kCorruption) {
-      return read.error();
     }
   }
   return std::optional<Segment>();

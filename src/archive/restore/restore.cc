@@ -359,9 +359,9 @@ class Restorer {
       if (next.empty()) {
         break;
       }
-      const Result<Segment> segment = ReadOwn(next.front());
+      const auto segment = QUORATE_TRY(UnlessDamaged(ReadOwn(next.front())));
       if (!segment) {
-        return segment.error().code() == Code::kCorruption ? Ok() : Status(segment.error());
+        return Ok();
       }
       for (std::size_t i = 0; i < segment->changes.size(); ++i) {
         if (FindSideOf(archived_, options_.until, *segment, i) != Side::kWithin) {

@@ -155,10 +155,9 @@ class Revoker {
     }
     LastStates deleted;
     for (std::size_t i = moment_; i < names_.size() && !present.empty(); ++i) {
-      const Result<ManifestFile> file = ReadManifestFile(files_, names_[i]);
+      const auto file = QUORATE_TRY(UnlessDamaged(ReadManifestFile(files_, names_[i])));
       if (!file) {  // A damaged one may have removed a mirror.
-        return file.error().code() == Code::kCorruption ? Result<LastStates>(deleted)
-                                                        : file.error();
+        return deleted;
       }
       FollowRepositories(*file, names_[i].all, present, deleted);
     }

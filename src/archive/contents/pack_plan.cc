@@ -1,6 +1,5 @@
 #include "archive/contents/pack_plan.h"
 
-#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -10,37 +9,16 @@ namespace {
 
 constexpr std::size_t kKnownRefsMax = 10'000;  // More references are not named as known.
 
-// Remembers the answers: references often name the same object.
-class Presence {
- public:
-  explicit Presence(objects::ObjectStore& objects) : objects_(objects) {}
-
-  Result<bool> Has(const std::optional<txn::RefValue>& value) {
-    if (!value || !value->symref.empty()) {
-      return true;
-    }
-    if (const auto known = known_.find(value->id); known != known_.end()) {
-      return known->second;
-    }
-    const bool has = QUORATE_TRY(objects_.Contains(value->id));
-    known_.emplace(value->id, has);
-    return has;
-  }
-
- private:
-  objects::ObjectStore& objects_;
-  std::map<git::ObjectId, bool> known_;
-};
-
 }  // namespace
 
 Result<std::set<git::ObjectId>> FindLacking(objects::ObjectStore& objects,
                                             const std::vector<txn::CommittedChange>& changes) {
-  Presence presence(objects);
+  std::set<git::ObjectId> seen;  // References often name the same object.
   std::set<git::ObjectId> lacking;
   for (const txn::CommittedChange& change : changes) {
     for (const txn::CommittedChange::Move& move : change.moves) {
-      if (move.after && !QUORATE_TRY(presence.Has(move.after))) {
+      if (move.after && move.after->symref.empty() && seen.insert(move.after->id).second &&
+          !QUORATE_TRY(objects.Contains(move.after->id))) {
         lacking.insert(move.after->id);
       }
     }

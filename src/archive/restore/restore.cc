@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "archive/contents/pack_plan.h"
 #include "archive/contents/positions.h"
 #include "archive/contents/timelines.h"
 #include "archive/format/repository_files.h"
@@ -483,12 +484,9 @@ class Restorer {
   // By the closure rule, the repository then has all that the changes need.
   Result<bool> HasTargets(const Segment& segment) {
     QUORATE_TRY(repository_.objects().PrepareForGit());
-    for (const txn::CommittedChange& change : segment.changes) {
-      for (const txn::CommittedChange::Move& move : change.moves) {
-        if (move.after && move.after->symref.empty() && segment.Has(move.after) &&
-            !QUORATE_TRY(repository_.objects().Contains(move.after->id))) {
-          return false;
-        }
+    for (const git::ObjectId& id : ValuesOf(segment)) {
+      if (!QUORATE_TRY(repository_.objects().Contains(id))) {
+        return false;
       }
     }
     return true;

@@ -46,6 +46,20 @@ Status GitStep::Finish(const Sink& sink) {
   return status == 0 ? Ok() : Status(Error(Code::kInternal, what_ + " failed: " + said));
 }
 
+Status GitStep::FinishByLines(const Sink& on_line) {
+  std::string line;
+  return Finish([&](std::string_view bytes) -> Status {
+    for (auto end = bytes.find('\n'); end != std::string_view::npos; end = bytes.find('\n')) {
+      line += bytes.substr(0, end);
+      bytes.remove_prefix(end + 1);
+      QUORATE_TRY(on_line(line));
+      line.clear();
+    }
+    line += bytes;
+    return Ok();
+  });
+}
+
 Result<std::string> GitStep::Run(env::ChildLauncher& children, const GitPlace& place,
                                  const std::stop_token& cancelled,
                                  std::vector<std::string> arguments, std::string_view input,

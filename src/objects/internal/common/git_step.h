@@ -29,6 +29,8 @@ class GitStep {
   Status Write(std::string_view bytes) { return child_->Write(bytes); }
   // Closes the input of the process, and passes its output to `sink`. An error contains the first lines of its stderr.
   Status Finish(const Sink& sink);
+  // Works like Finish(), but passes each complete line to `on_line`, without its end.
+  Status FinishByLines(const Sink& on_line);
 
   // Calls Start(), Write() and Finish(), and returns the output.
   static Result<std::string> Run(env::ChildLauncher& children, const GitPlace& place,

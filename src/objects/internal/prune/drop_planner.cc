@@ -181,21 +181,13 @@ Result<std::string> Plan::AskGit(const GitPlace& place, const std::vector<PackFi
       input += tip.ToHex() + "\n";
     }
   }
-  std::string line;
-  const auto take = [&](std::string_view bytes) -> Status {
-    for (const char c : bytes) {
-      if (c != '\n') {
-        line += c;
-        continue;
-      }
-      const auto id = git::ObjectId::FromHex(context_.format, line);
-      if (!id) {
-        return Error(Code::kInternal, "git rev-list said: " + Printable(line));
-      }
-      if (const std::size_t number = all.Find(id->raw()); number != NameSet::kNone) {
-        reached[number] = true;
-      }
-      line.clear();
+  const auto take = [&](std::string_view line) -> Status {
+    const auto id = git::ObjectId::FromHex(context_.format, line);
+    if (!id) {
+      return Error(Code::kInternal, "git rev-list said: " + Printable(line));
+    }
+    if (const std::size_t number = all.Find(id->raw()); number != NameSet::kNone) {
+      reached[number] = true;
     }
     return Ok();
   };
@@ -205,7 +197,7 @@ Result<std::string> Plan::AskGit(const GitPlace& place, const std::vector<PackFi
         {"rev-list", "--objects", "--no-object-names", "--use-bitmap-index", "--stdin"},
         /*background=*/true));
     QUORATE_TRY(walk->Write(input));
-    QUORATE_TRY(walk->Finish(take));
+    QUORATE_TRY(walk->FinishByLines(take));
   }
   for (const git::ObjectId& id : request.named) {
     const std::size_t number = all.Find(id.raw());

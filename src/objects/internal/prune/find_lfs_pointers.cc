@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "objects/internal/common/git_step.h"
 #include "objects/internal/files/pack_files.h"
 #include "objects/internal/store/store_context.h"
@@ -145,26 +146,13 @@ Status ForEachLfsPointer(StoreContext& context, const std::vector<git::ObjectId>
     input += tip.ToHex() + "\n";
   }
   QUORATE_TRY(walk->Write(input));
-  const auto take_line = [&](std::string_view line) -> Status {
-    const std::string_view hex = line.substr(0, line.find(' '));
-    const std::optional<git::ObjectId> id = git::ObjectId::FromHex(context.format, hex);
+  return walk->FinishByLines([&](std::string_view line) -> Status {
+    const auto id = git::ObjectId::FromHex(context.format, TakeLine(line, ' '));
     if (!id) {
       return Error(Code::kInternal, "git rev-list printed a line without an id");
     }
     const std::optional<git::LfsPointer> pointer = QUORATE_TRY(ReadLfsPointer(context, *id));
-    return pointer ? visit(*pointer, *id, line.substr(std::min(hex.size() + 1, line.size())))
-                   : Ok();
-  };
-  std::string rest;
-  return walk->Finish([&](std::string_view bytes) -> Status {
-    rest.append(bytes);
-    std::size_t begin = 0;
-    for (std::size_t end = 0; (end = rest.find('\n', begin)) != std::string::npos;
-         begin = end + 1) {
-      QUORATE_TRY(take_line(std::string_view(rest).substr(begin, end - begin)));
-    }
-    rest.erase(0, begin);
-    return Ok();
+    return pointer ? visit(*pointer, *id, line) : Ok();
   });
 }
 

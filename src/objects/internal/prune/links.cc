@@ -109,17 +109,9 @@ Status ForEachObjectIn(const GitPlace& place, git::ObjectFormat format,
   const auto step = QUORATE_TRY(GitStep::Start(
       children, alone, cancelled,
       {"cat-file", "--batch-all-objects", "--batch-check", "--unordered", "--buffer"}));
-  std::string line;
-  return step->Finish([&](std::string_view bytes) -> Status {
-    for (auto end = bytes.find('\n'); end != std::string_view::npos; end = bytes.find('\n')) {
-      line += bytes.substr(0, end);
-      bytes.remove_prefix(end + 1);
-      const BatchHead head = QUORATE_TRY(ParseBatchHead(format, line));
-      QUORATE_TRY(visit(head.id, head.type, head.size));
-      line.clear();
-    }
-    line += bytes;
-    return Ok();
+  return step->FinishByLines([&](std::string_view line) -> Status {
+    const BatchHead head = QUORATE_TRY(ParseBatchHead(format, line));
+    return visit(head.id, head.type, head.size);
   });
 }
 

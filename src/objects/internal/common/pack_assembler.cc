@@ -1,22 +1,14 @@
 #include "objects/internal/common/pack_assembler.h"
 
-#include "base/bytes.h"
 #include "base/check.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_writer.h"
 #include "git/pack/zlib.h"
 
 namespace quorate::objects::internal {
-namespace {
 
-constexpr std::size_t kCountAt = 8;  // In the header of a pack.
-
-}  // namespace
-
-PackAssembler::PackAssembler(git::ObjectFormat format)
-    : format_(format), pack_(git::kPackSignature) {
-  AppendBigEndian32(pack_, 2);
-  AppendBigEndian32(pack_, 0);  // The number of objects, known at the end.
+// The number of objects is known only at the end.
+PackAssembler::PackAssembler(git::ObjectFormat format) : format_(format), pack_(git::PackHead(0)) {
 }
 
 void PackAssembler::AddWhole(const git::ObjectId& id, git::ObjectType type, std::uint64_t size,
@@ -40,9 +32,8 @@ void PackAssembler::Add(const git::ObjectId& id, std::string_view head, std::str
 }
 
 PackAssembler::Files PackAssembler::Finish() {
-  std::string count;
-  AppendBigEndian32(count, static_cast<std::uint32_t>(entries_.size()));
-  pack_.replace(kCountAt, count.size(), count);
+  pack_.replace(0, git::kPackHeaderSize,
+                git::PackHead(static_cast<std::uint32_t>(entries_.size())));
   Files files;
   files.checksum = git::PackChecksum(format_, pack_);
   pack_ += files.checksum;

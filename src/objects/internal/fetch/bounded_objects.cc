@@ -59,15 +59,12 @@ Result<std::optional<SharedObject>> BoundedObjects::Find(const git::ObjectId& id
 }
 
 Result<SharedObject> BoundedObjects::Read(const git::ObjectId& id, git::ObjectType type) {
-  const Result<std::optional<SharedObject>> object = Find(id);
-  if (!object) {
-    return object.error();
-  }
-  if (!object->has_value() || (*object)->type != type) {
+  std::optional<SharedObject> object = QUORATE_TRY(Find(id));
+  if (!object || object->type != type) {
     return Error(Code::kNotFound,
                  std::string(git::TypeName(type)) + " " + id.ToHex() + " is missing");
   }
-  return **object;
+  return *std::move(object);
 }
 
 Result<ObjectHead> BoundedObjects::ReadHead(const git::ObjectId& id) {

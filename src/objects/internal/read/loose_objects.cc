@@ -49,9 +49,7 @@ Result<std::optional<ObjectHead>> LooseObjects::FindHead(const git::ObjectId& id
   if (!input && input.error().code() == Code::kNotFound) {
     return std::optional<ObjectHead>();
   }
-  if (!input) {
-    return input.error();
-  }
+  QUORATE_TRY(input);
   const ParsedHead parsed = QUORATE_TRY(ReadHead(hex, *input));
   return std::optional<ObjectHead>(parsed.head);
 }

@@ -144,13 +144,9 @@ RepositorySettings ParseRepositorySettings(const std::vector<ConfigEntry>& entri
 }
 
 FsckRules FsckRulesOf(const RepositorySettings& settings) {
-  FsckRules rules;
-  rules.fsck_objects = settings.receive_fsck_objects ? settings.receive_fsck_objects
-                                                     : settings.transfer_fsck_objects;
-  for (const RepositorySettings::FsckSeverity& set : settings.fsck) {
-    rules.changes.push_back({set.id, set.severity});
-  }
-  return rules;
+  return {.fsck_objects = settings.receive_fsck_objects ? settings.receive_fsck_objects
+                                                        : settings.transfer_fsck_objects,
+          .changes = settings.fsck};
 }
 
 }  // namespace quorate::git

@@ -25,13 +25,6 @@ struct RepositorySettings {
   // receive.denyDeleteCurrent. True and false, its older forms, are kRefuse and kIgnore.
   enum class DenyAction : std::uint8_t { kUnset, kIgnore, kWarn, kRefuse };
 
-  // A variable receive.fsck.<id>. The value is as written. The id is in lower case, like the name
-  // of every variable.
-  struct FsckSeverity {
-    std::string id;
-    std::string severity;
-  };
-
   // Pushes.
   bool deny_non_fast_forwards = false;
   bool deny_deletes = false;
@@ -44,7 +37,8 @@ struct RepositorySettings {
   HiddenRefs hidden_from_pushes;  // transfer.hideRefs, then receive.hideRefs.
   std::optional<bool> receive_fsck_objects;
   std::optional<bool> transfer_fsck_objects;  // Used if receive_fsck_objects is not set.
-  std::vector<FsckSeverity> fsck;
+  // The variables receive.fsck.<id>. Each level is as written, and each id is in lower case.
+  std::vector<FsckChange> fsck;
 
   // Fetches.
   bool import_unfinished = false;  // All of them are refused.

@@ -64,7 +64,7 @@ TEST(RepositorySettingsTest, FsckVariablesAreHandedOnAsWritten) {
                                {"transfer.fsckobjects", {"no"}}});
   ASSERT_EQ(settings.fsck.size(), 1U);
   EXPECT_EQ(settings.fsck[0].id, "badtimezone");
-  EXPECT_EQ(settings.fsck[0].severity, "Ignore");
+  EXPECT_EQ(settings.fsck[0].level, "Ignore");
   EXPECT_EQ(settings.receive_fsck_objects, true);
   EXPECT_EQ(settings.transfer_fsck_objects, false);
   EXPECT_EQ(ParseRepositorySettings({}).receive_fsck_objects, std::nullopt);

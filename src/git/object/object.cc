@@ -8,24 +8,14 @@
 namespace quorate::git {
 namespace {
 
-git_object_t LibraryType(ObjectType type) {
-  switch (type) {
-    case ObjectType::kCommit:
-      return GIT_OBJECT_COMMIT;
-    case ObjectType::kTree:
-      return GIT_OBJECT_TREE;
-    case ObjectType::kBlob:
-      return GIT_OBJECT_BLOB;
-    case ObjectType::kTag:
-      return GIT_OBJECT_TAG;
-  }
-  return GIT_OBJECT_INVALID;
-}
+// Both enumerations use the numbers that packs have.
+static_assert(GIT_OBJECT_COMMIT == 1 && GIT_OBJECT_TREE == 2 && GIT_OBJECT_BLOB == 3 &&
+              GIT_OBJECT_TAG == 4);
 
 Result<ObjectId> HashSha1(ObjectType type, std::string_view content) {
   StartLibgit2();
   git_oid oid;
-  if (git_odb_hash(&oid, content.data(), content.size(), LibraryType(type)) != 0) {
+  if (git_odb_hash(&oid, content.data(), content.size(), static_cast<git_object_t>(type)) != 0) {
     return Error(Code::kInvalidArgument, "cannot hash an object: " + Libgit2Message());
   }
   return *ObjectId::FromRaw(ObjectFormat::kSha1,

@@ -60,4 +60,14 @@ std::string ObjectId::ToHex() const {
   return HexEncode(raw());
 }
 
+std::optional<ObjectId> TakeHexId(ObjectFormat format, std::string_view& text, char end) {
+  const std::size_t size = HexSize(format);
+  if (text.size() <= size || text[size] != end) {
+    return std::nullopt;
+  }
+  const std::optional<ObjectId> id = ObjectId::FromHex(format, text.substr(0, size));
+  text.remove_prefix(size + 1);
+  return id;
+}
+
 }  // namespace quorate::git

@@ -54,4 +54,7 @@ class ObjectId {
   std::array<std::uint8_t, 32> bytes_{};
 };
 
+// Takes a hexadecimal id and the character `end` from the front of `text`.
+std::optional<ObjectId> TakeHexId(ObjectFormat format, std::string_view& text, char end);
+
 }  // namespace quorate::git

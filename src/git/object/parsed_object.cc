@@ -8,17 +8,6 @@
 namespace quorate::git {
 namespace {
 
-// "<hex>\n".
-std::optional<ObjectId> TakeIdLine(ObjectFormat format, std::string_view& rest) {
-  const std::size_t size = HexSize(format);
-  if (rest.size() <= size || rest[size] != '\n') {
-    return std::nullopt;
-  }
-  const std::optional<ObjectId> id = ObjectId::FromHex(format, rest.substr(0, size));
-  rest.remove_prefix(size + 1);
-  return id;
-}
-
 std::optional<std::string_view> TakeWholeLine(std::string_view& rest) {
   const std::size_t end = rest.find('\n');
   if (end == std::string_view::npos) {
@@ -183,13 +172,13 @@ Result<ParsedCommit> ParseCommit(ObjectFormat format, std::string_view content) 
   if (!TakePrefix(commit.rest, "tree ")) {
     return Malformed("missingTree", "invalid format - expected 'tree' line");
   }
-  const std::optional<ObjectId> tree = TakeIdLine(format, commit.rest);
+  const std::optional<ObjectId> tree = TakeHexId(format, commit.rest, '\n');
   if (!tree || commit.rest.empty()) {
     return Malformed("badTreeSha1", "invalid 'tree' line format - bad sha1");
   }
   commit.tree = *tree;
   while (TakePrefix(commit.rest, "parent ")) {
-    const std::optional<ObjectId> parent = TakeIdLine(format, commit.rest);
+    const std::optional<ObjectId> parent = TakeHexId(format, commit.rest, '\n');
     if (!parent || commit.rest.empty()) {
       return Malformed("badParentSha1", "invalid 'parent' line format - bad sha1");
     }
@@ -218,7 +207,7 @@ Result<ParsedTag> ParseTag(ObjectFormat format, std::string_view content) {
   if (!TakePrefix(rest, "object ")) {
     return Malformed("missingObject", "invalid format - expected 'object' line");
   }
-  const std::optional<ObjectId> target = TakeIdLine(format, rest);
+  const std::optional<ObjectId> target = TakeHexId(format, rest, '\n');
   if (!target) {
     return Malformed("badObjectSha1", "invalid 'object' line format - bad sha1");
   }

@@ -23,17 +23,6 @@ Error MoreThan(std::size_t limit, std::string_view what) {
                "more than " + std::to_string(limit) + " " + std::string(what));
 }
 
-// Takes "<id> " from the front of `line`.
-std::optional<ObjectId> TakeId(ObjectFormat format, std::string_view& line) {
-  const std::size_t size = HexSize(format);
-  if (line.size() <= size || line[size] != ' ') {
-    return std::nullopt;
-  }
-  std::optional<ObjectId> id = ObjectId::FromHex(format, line.substr(0, size));
-  line.remove_prefix(size + 1);
-  return id;
-}
-
 }  // namespace
 
 bool PushRequest::expects_pack() const {
@@ -155,11 +144,11 @@ Status PushRequestParser::OnShallow(std::string_view id) {
 Status PushRequestParser::OnCommand(std::string_view line) {
   const ObjectFormat format = FormatOf(line);
   std::string_view rest = line;
-  const std::optional<ObjectId> old_id = TakeId(format, rest);
+  const std::optional<ObjectId> old_id = TakeHexId(format, rest, ' ');
   if (!old_id) {
     return UnexpectedLine("old/new/ref", line);
   }
-  const std::optional<ObjectId> new_id = TakeId(format, rest);
+  const std::optional<ObjectId> new_id = TakeHexId(format, rest, ' ');
   if (!new_id) {
     return UnexpectedLine("old/new/ref", line);
   }

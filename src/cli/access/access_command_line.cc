@@ -29,10 +29,7 @@ class AccessCommands {
     return *cli::AddGroup(line_.app(), name, help);
   }
   CLI::App* Add(CLI::App& parent, const char* name, const char* help, Action action) {
-    AccessArguments& arguments = arguments_;
-    return line_.AddClientCommand(parent, name, help, [&arguments, action](ApiClient& client) {
-      return action(client, arguments);
-    });
+    return line_.AddClientCommand(parent, name, help, action, arguments_);
   }
   void AddList(CLI::App& parent, const char* help, Action action) {
     Add(parent, "list", help, action)->add_flag("--json", arguments_.json, "Print JSON.");

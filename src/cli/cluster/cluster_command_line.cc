@@ -35,7 +35,7 @@ void AddClusterHealth(CommandLine& line, CLI::App& cluster) {
       line.AddClientCommand(cluster, "health",
                             "Exit with 0 if all nodes answer and all repositories have their "
                             "replicas. Shows which node may be stopped.",
-                            [&arguments](ApiClient& c) { return ClusterHealth(c, arguments); });
+                            ClusterHealth, arguments);
   const std::map<std::string, std::int64_t> units = {{"s", 1}, {"m", 60}, {"h", 3600}};
   health
       ->add_option_function<std::int64_t>(
@@ -112,7 +112,7 @@ CLI::App& AddClusterCommands(CommandLine& line) {
   line.AddClientCommand(*cluster, "finalize",
                         "Finish an upgrade by raising the cluster version. All nodes must run the "
                         "new release, and cannot be downgraded afterwards.",
-                        [](ApiClient& c) { return ClusterFinalize(c); });
+                        ClusterFinalize);
   CLI::App* transfer =
       line.AddClientCommand(*cluster, "transfer-leader",
                             "Transfer the leadership of a partition to another node. Balancing "

@@ -43,6 +43,14 @@ class CommandLine {
   // Adds a command with the option `--server`.
   CLI::App* AddClientCommand(CLI::App& parent, const std::string& name, const std::string& help,
                              const ClientAction& action);
+  // Adds such a command for a function that takes the values of its options, from NewArguments().
+  template <class Arguments>
+  CLI::App* AddClientCommand(CLI::App& parent, const std::string& name, const std::string& help,
+                             Status (*action)(ApiClient&, const Arguments&), Arguments& arguments) {
+    return AddClientCommand(parent, name, help, [action, &arguments](ApiClient& client) {
+      return action(client, arguments);
+    });
+  }
 
   // For a command with a callback of its own: sets what Run() does. `check` makes the checks that
   // CLI11 cannot make, and has no side effects. Its errors are usage errors.

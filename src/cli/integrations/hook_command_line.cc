@@ -29,7 +29,7 @@ void AddWebhookSet(CommandLine& line, CLI::App& webhook) {
   arguments.on_refusal.clear();
   CLI::App* set = line.AddClientCommand(
       webhook, "set", "Change the URL or the secrets of a webhook. Its waiting events stay.",
-      [&arguments](ApiClient& c) { return WebhookSet(c, arguments); });
+      WebhookSet, arguments);
   set->add_option("NAME", arguments.name)->required();
   set->add_option("--url", arguments.url, "The new receiver.")->type_name("URL");
   AddWebhookSettings(*set, arguments);
@@ -56,8 +56,7 @@ void AddWebhookCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<WebhookArguments>();
   CLI::App* webhook = AddGroup(line.app(), "webhook", "Manage webhooks.");
   CLI::App* add =
-      line.AddClientCommand(*webhook, "add", "Call a URL after each push.",
-                            [&arguments](ApiClient& c) { return WebhookAdd(c, arguments); });
+      line.AddClientCommand(*webhook, "add", "Call a URL after each push.", WebhookAdd, arguments);
   add->add_option("NAME", arguments.name)->required();
   add->add_option("URL", arguments.url)->required();
   add->add_option("--scope", arguments.scope,
@@ -66,25 +65,23 @@ void AddWebhookCommands(CommandLine& line) {
   AddWebhookSettings(*add, arguments);
   AddWebhookSet(line, *webhook);
   CLI::App* list =
-      line.AddClientCommand(*webhook, "list", "List webhooks.",
-                            [&arguments](ApiClient& c) { return WebhookList(c, arguments); });
+      line.AddClientCommand(*webhook, "list", "List webhooks.", WebhookList, arguments);
   list->add_option("REPOSITORY", arguments.repository,
                    "Show their delivery state for this repository. With 'group/' or '*', show the "
                    "failures there.");
   list->add_flag("--json", arguments.json, "Print JSON.");
   CLI::App* redeliver = line.AddClientCommand(
       *webhook, "redeliver", "Retry pending events now, or send earlier ones again.",
-      [&arguments](ApiClient& c) { return WebhookRedeliver(c, arguments); });
+      WebhookRedeliver, arguments);
   redeliver->add_option("NAME", arguments.name)->required();
   redeliver->add_option("REPOSITORY", arguments.repository)->required();
   redeliver->add_option("--from", arguments.from, "Send again from this log entry on.");
   CLI::App* skip = line.AddClientCommand(
-      *webhook, "skip", "Give up the event that fails, so that later ones are sent.",
-      [&arguments](ApiClient& c) { return WebhookSkip(c, arguments); });
+      *webhook, "skip", "Give up the event that fails, so that later ones are sent.", WebhookSkip,
+      arguments);
   skip->add_option("NAME", arguments.name, "As `webhook list REPOSITORY` shows it.")->required();
   skip->add_option("REPOSITORY", arguments.repository)->required();
-  line.AddClientCommand(*webhook, "remove", "Remove a webhook.",
-                        [&arguments](ApiClient& c) { return WebhookRemove(c, arguments); })
+  line.AddClientCommand(*webhook, "remove", "Remove a webhook.", WebhookRemove, arguments)
       ->add_option("NAME", arguments.name)
       ->required();
 }
@@ -93,14 +90,10 @@ void AddHookCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<HookArguments>();
   CLI::App* hook = AddGroup(line.app(), "hook", "Manage server-side hook scripts.");
   CLI::App* set =
-      line.AddClientCommand(*hook, "set", "Install a script on all nodes.",
-                            [&arguments](ApiClient& c) { return HookSet(c, arguments); });
-  CLI::App* show =
-      line.AddClientCommand(*hook, "show", "Print a script.",
-                            [&arguments](ApiClient& c) { return HookShow(c, arguments); });
+      line.AddClientCommand(*hook, "set", "Install a script on all nodes.", HookSet, arguments);
+  CLI::App* show = line.AddClientCommand(*hook, "show", "Print a script.", HookShow, arguments);
   CLI::App* remove =
-      line.AddClientCommand(*hook, "remove", "Remove a script.",
-                            [&arguments](ApiClient& c) { return HookRemove(c, arguments); });
+      line.AddClientCommand(*hook, "remove", "Remove a script.", HookRemove, arguments);
   for (CLI::App* command : {set, show, remove}) {
     command->add_option("HOOK", arguments.event, "pre-receive, update or post-receive.")
         ->required();
@@ -111,8 +104,7 @@ void AddHookCommands(CommandLine& line) {
   }
   set->add_option("FILE", arguments.file, "The script; - reads standard input.")->required();
   AddOnRefusal(*set, arguments.on_refusal, "post-receive exits with another status than 0");
-  line.AddClientCommand(*hook, "list", "List scripts.",
-                        [&arguments](ApiClient& c) { return HookList(c, arguments); })
+  line.AddClientCommand(*hook, "list", "List scripts.", HookList, arguments)
       ->add_flag("--json", arguments.json, "Print JSON.");
 }
 

@@ -81,21 +81,17 @@ void AddMirrorCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<MirrorArguments>();
   CLI::App* mirror =
       AddGroup(line.app(), "mirror", "Follow another server, or keep one up to date.");
-  CLI::App* add =
-      line.AddClientCommand(*mirror, "add", "Add a mirror that pulls or pushes.",
-                            [&arguments](ApiClient& c) { return MirrorAdd(c, arguments); });
-  CLI::App* set =
-      line.AddClientCommand(*mirror, "set", "Change the credential or other settings of a mirror.",
-                            [&arguments](ApiClient& c) { return MirrorSet(c, arguments); });
-  CLI::App* list =
-      line.AddClientCommand(*mirror, "list", "List mirrors and their last success.",
-                            [&arguments](ApiClient& c) { return MirrorList(c, arguments); });
-  CLI::App* sync = line.AddClientCommand(
-      *mirror, "sync", "Run a mirror now and wait for it. Resumes a paused one.",
-      [&arguments](ApiClient& c) { return MirrorSync(c, arguments); });
-  CLI::App* remove =
-      line.AddClientCommand(*mirror, "remove", "Remove a mirror. All references stay.",
-                            [&arguments](ApiClient& c) { return MirrorRemove(c, arguments); });
+  CLI::App* add = line.AddClientCommand(*mirror, "add", "Add a mirror that pulls or pushes.",
+                                        MirrorAdd, arguments);
+  CLI::App* set = line.AddClientCommand(
+      *mirror, "set", "Change the credential or other settings of a mirror.", MirrorSet, arguments);
+  CLI::App* list = line.AddClientCommand(*mirror, "list", "List mirrors and their last success.",
+                                         MirrorList, arguments);
+  CLI::App* sync = line.AddClientCommand(*mirror, "sync",
+                                         "Run a mirror now and wait for it. Resumes a paused one.",
+                                         MirrorSync, arguments);
+  CLI::App* remove = line.AddClientCommand(
+      *mirror, "remove", "Remove a mirror. All references stay.", MirrorRemove, arguments);
   for (CLI::App* command : {add, set, sync, remove}) {
     command->add_option("REPOSITORY", arguments.repository, "The repository on this server.")
         ->required();

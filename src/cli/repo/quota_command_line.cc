@@ -22,15 +22,12 @@ void AddSizeOption(CLI::App& command, const std::string& name, std::optional<std
 void AddQuotaCommands(CommandLine& line) {
   auto& arguments = line.NewArguments<QuotaArguments>();
   CLI::App* quota = AddGroup(line.app(), "quota", "Limit the size and number of repositories.");
-  CLI::App* set =
-      line.AddClientCommand(*quota, "set", "Set the limits of a scope, replacing all that it had.",
-                            [&arguments](ApiClient& c) { return QuotaSet(c, arguments); });
+  CLI::App* set = line.AddClientCommand(
+      *quota, "set", "Set the limits of a scope, replacing all that it had.", QuotaSet, arguments);
   CLI::App* list =
-      line.AddClientCommand(*quota, "list", "List quotas and their usage.",
-                            [&arguments](ApiClient& c) { return QuotaList(c, arguments); });
-  CLI::App* remove =
-      line.AddClientCommand(*quota, "remove", "Remove the limits of a scope.",
-                            [&arguments](ApiClient& c) { return QuotaRemove(c, arguments); });
+      line.AddClientCommand(*quota, "list", "List quotas and their usage.", QuotaList, arguments);
+  CLI::App* remove = line.AddClientCommand(*quota, "remove", "Remove the limits of a scope.",
+                                           QuotaRemove, arguments);
   for (CLI::App* command : {set, remove}) {
     command
         ->add_option("SCOPE", arguments.scope,

@@ -57,9 +57,8 @@ CLI::Validator RepositoryName() {
 
 void AddRepoCreate(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoCreateArguments>();
-  CLI::App* create = line.AddClientCommand(
-      repo, "create", "Create an empty repository.",
-      [&arguments](ApiClient& client) { return RepoCreate(client, arguments); });
+  CLI::App* create =
+      line.AddClientCommand(repo, "create", "Create an empty repository.", RepoCreate, arguments);
   create->add_option("NAME", arguments.name, "Such as group/project.")
       ->required()
       ->check(RepositoryName());
@@ -81,7 +80,7 @@ void AddRepoRename(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoRenameArguments>();
   CLI::App* rename = line.AddClientCommand(
       repo, "rename", "Rename a repository. Clones can continue to use the former name.",
-      [&arguments](ApiClient& c) { return RepoRename(c, arguments); });
+      RepoRename, arguments);
   rename->add_option("NAME", arguments.name)->required();
   rename->add_option("NEW", arguments.to, "Such as group/project.")->required();
   rename->add_flag("--reuse-name", arguments.reuses_name, kReuseNameHelp);
@@ -92,7 +91,7 @@ void AddRepoImport(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoImportArguments>();
   CLI::App* command = line.AddClientCommand(
       repo, "import", "Copy repositories from folders or other servers, with their LFS files.",
-      [&arguments](ApiClient& c) { return RepoImport(c, arguments); });
+      RepoImport, arguments);
   CLI::Option* source = command->add_option(
       "SOURCE", arguments.source, "A URL, a repository, or a folder with repositories below it.");
   command
@@ -181,8 +180,8 @@ void AddRepoDelete(CommandLine& line, CLI::App& repo) {
 void AddRepoLog(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoLogArguments>();
   CLI::App* log = line.AddClientCommand(
-      repo, "log", "Show the history of references, newest first, and mark force pushes.",
-      [&arguments](ApiClient& c) { return RepoLog(c, arguments); });
+      repo, "log", "Show the history of references, newest first, and mark force pushes.", RepoLog,
+      arguments);
   log->add_option("NAME", arguments.name)->required();
   log->add_option("--ref", arguments.ref, "Only this reference (full name).");
   log->add_option("--limit", arguments.limit, "At most this many lines.")
@@ -239,7 +238,7 @@ void AddRepoPurge(CommandLine& line, CLI::App& repo) {
   CLI::App* purge = line.AddClientCommand(
       repo, "purge",
       "Erase objects from every node, for example a leaked password, and refuse them from now on.",
-      [&arguments](ApiClient& c) { return RepoPurge(c, arguments); });
+      RepoPurge, arguments);
   purge->add_flag(
       "--family", arguments.family,
       "Also purge its forks, origins and restored copies. Needs admin on each, moves no "
@@ -247,10 +246,9 @@ void AddRepoPurge(CommandLine& line, CLI::App& repo) {
   CLI::App* purged = AddGroup(repo, "purged", "Manage the purged ids that a repository refuses.");
   CLI::App* list = line.AddClientCommand(
       *purged, "list", "List the ids of the objects and LFS files that no write may bring back.",
-      [&arguments](ApiClient& c) { return RepoPurgedList(c, arguments); });
-  CLI::App* lift =
-      line.AddClientCommand(*purged, "lift", "Accept purged objects or LFS files again.",
-                            [&arguments](ApiClient& c) { return RepoPurgedLift(c, arguments); });
+      RepoPurgedList, arguments);
+  CLI::App* lift = line.AddClientCommand(
+      *purged, "lift", "Accept purged objects or LFS files again.", RepoPurgedLift, arguments);
   for (CLI::App* command : {purge, list, lift}) {
     command->add_option("NAME", arguments.name)->required();
   }
@@ -266,8 +264,8 @@ void AddRepoPurge(CommandLine& line, CLI::App& repo) {
 void AddRepoRestore(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoRestoreArguments>();
   CLI::App* restore = line.AddClientCommand(
-      repo, "restore", "Restore a repository from the archive under a new name.",
-      [&arguments](ApiClient& c) { return RepoRestore(c, arguments); });
+      repo, "restore", "Restore a repository from the archive under a new name.", RepoRestore,
+      arguments);
   restore->add_option("NAME", arguments.repository, "Its name in the archive.")->required();
   restore->add_option("--as", arguments.as, "The new repository.")->required();
   CLI::Option* until = restore->add_option("--until", arguments.until, kUntilHelp);
@@ -289,9 +287,8 @@ void AddRepoProtect(CommandLine& line, CLI::App& repo) {
   constexpr const char* kReferenceHelp = "A branch, or a full name; 'release/*' for several.";
   constexpr const char* kScopeHelp = "A repository, 'team/' for all below that prefix, or '*'.";
   const std::string who = " Users and groups with commas, 'writers' or 'nobody'.";
-  CLI::App* protect =
-      line.AddClientCommand(repo, "protect", "Protect a branch. Without BRANCH, list the rules.",
-                            [&arguments](ApiClient& c) { return RepoProtect(c, arguments); });
+  CLI::App* protect = line.AddClientCommand(
+      repo, "protect", "Protect a branch. Without BRANCH, list the rules.", RepoProtect, arguments);
   protect->add_option("NAME", arguments.name, kScopeHelp)->required();
   protect->add_option("BRANCH", arguments.reference, kReferenceHelp);
   protect->add_option("--push", arguments.push, "Who may push to the branch." + who)
@@ -303,18 +300,16 @@ void AddRepoProtect(CommandLine& line, CLI::App& repo) {
   protect->add_option("--delete", arguments.remove, "Who may delete the branch." + who)
       ->delimiter(',')
       ->capture_default_str();
-  CLI::App* unprotect =
-      line.AddClientCommand(repo, "unprotect", "Remove the rule for a branch.",
-                            [&arguments](ApiClient& c) { return RepoUnprotect(c, arguments); });
+  CLI::App* unprotect = line.AddClientCommand(repo, "unprotect", "Remove the rule for a branch.",
+                                              RepoUnprotect, arguments);
   unprotect->add_option("NAME", arguments.name, kScopeHelp)->required();
   unprotect->add_option("BRANCH", arguments.reference, kReferenceHelp)->required();
 }
 
 void AddRepoTransaction(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoTransactionArguments>();
-  CLI::App* txn =
-      line.AddClientCommand(repo, "txn", "Show the outcome of a push by its transaction id.",
-                            [&arguments](ApiClient& c) { return RepoTransaction(c, arguments); });
+  CLI::App* txn = line.AddClientCommand(
+      repo, "txn", "Show the outcome of a push by its transaction id.", RepoTransaction, arguments);
   txn->add_option("REPOSITORY", arguments.name)->required();
   txn->add_option("ID", arguments.id, "32 hexadecimal digits.")->required();
   txn->add_flag("--json", arguments.json, "Print JSON.");
@@ -325,7 +320,7 @@ void AddRepoConsumers(CommandLine& line, CLI::App& repo) {
   auto& json = line.NewArguments<bool>();
   CLI::App* follow = line.AddClientCommand(
       repo, "follow", "Print and acknowledge the changes of a repository as they are committed.",
-      [&arguments](ApiClient& c) { return RepoFollow(c, arguments); });
+      RepoFollow, arguments);
   follow->add_option("NAME", arguments.name)->required();
   follow->add_option("--consumer", arguments.consumer, "Name of an existing consumer.")->required();
   follow->add_flag("--once", arguments.once, "Exit after the last committed change.");
@@ -354,8 +349,7 @@ void AddRepoConfig(CommandLine& line, CLI::App& repo) {
   CLI::App* config = AddGroup(repo, "config", "Read and change a repository's configuration.");
   const auto add = [&](const char* name, const char* help,
                        Status (*action)(ApiClient&, const RepoConfigArguments&)) {
-    CLI::App* command = line.AddClientCommand(
-        *config, name, help, [&arguments, action](ApiClient& c) { return action(c, arguments); });
+    CLI::App* command = line.AddClientCommand(*config, name, help, action, arguments);
     command
         ->add_option("NAME", arguments.name,
                      "The repository. For pushRule.* also a prefix, such as 'team/' or '*'.")

@@ -178,11 +178,10 @@ Status WebhookSet(ApiClient& client, const WebhookArguments& arguments) {
       QUORATE_TRY(Ask(client, "PATCH", WebhookPath(arguments.name), request.dump()));
   if (request.empty()) {
     Print("{} is active, and gets the events that wait\n", Text(answer, "name"));
-    PrintWarning(answer);
-    return Ok();
+  } else {
+    Print("changed {0}; `quorate webhook redeliver {0} REPOSITORY` retries waiting events now\n",
+          Text(answer, "name"));
   }
-  Print("changed {0}; `quorate webhook redeliver {0} REPOSITORY` retries waiting events now\n",
-        Text(answer, "name"));
   PrintWarning(answer);
   return Ok();
 }

@@ -58,11 +58,7 @@ Status RepoFollow(ApiClient& client, const FollowArguments& arguments) {
 }
 
 Status ConsumerList(ApiClient& client, const std::string& name, bool json) {
-  const std::string body = QUORATE_TRY(client.Request("GET", ConsumersOf(name), ""));
-  const Json document = Json::parse(body, nullptr, false);
-  if (!document.is_object()) {
-    return Error(Code::kInternal, "the server's answer is not JSON; is it a quorate server?");
-  }
+  const Json document = QUORATE_TRY(Ask(client, "GET", ConsumersOf(name)));
   if (json) {
     PrintJson(document);
     return Ok();

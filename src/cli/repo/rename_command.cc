@@ -34,15 +34,10 @@ void PrintShifts(const Json& report, const char* member, std::string_view verb) 
   }
 }
 
-void PrintHooks(const Json& report, const char* member, std::string_view what) {
-  for (const std::string& hook : report.value(member, std::vector<std::string>())) {
-    Print("{} {}\n", hook, what);
-  }
-}
-
-void PrintRuleShifts(const Json& report, const char* member, std::string_view what) {
-  for (const std::string& prefix : report.value(member, std::vector<std::string>())) {
-    Print("the rules of {} {}\n", prefix, what);
+void PrintEach(const Json& report, const char* member, std::string_view before,
+               std::string_view after) {
+  for (const std::string& name : report.value(member, std::vector<std::string>())) {
+    Print("{}{} {}\n", before, name, after);
   }
 }
 
@@ -65,10 +60,10 @@ Status RepoRename(ApiClient& client, const RepoRenameArguments& arguments) {
   PrintWarning(report);
   PrintShifts(report, "gains", "gains");
   PrintShifts(report, "losses", "loses");
-  PrintHooks(report, "hooks_begun", "now applies to it");
-  PrintHooks(report, "hooks_ended", "no longer applies to it");
-  PrintRuleShifts(report, "rules_begun", "now apply to it");
-  PrintRuleShifts(report, "rules_ended", "no longer apply to it");
+  PrintEach(report, "hooks_begun", "", "now applies to it");
+  PrintEach(report, "hooks_ended", "", "no longer applies to it");
+  PrintEach(report, "rules_begun", "the rules of ", "now apply to it");
+  PrintEach(report, "rules_ended", "the rules of ", "no longer apply to it");
   for (const Json& node : report.value("nodes_not_told", Json::array())) {
     fmt::print(stderr,
                "quorate: node {} does not answer. It learns of the rename when it is back\n",

@@ -51,6 +51,14 @@ Status Remove(txn::Transaction& transaction, std::string key) {
   return transaction.StageKey(std::move(key), std::nullopt, std::nullopt);
 }
 
+// Returns a stage that removes a record, or fails with `missing` if there is none.
+auto Removal(Key key, Error missing) {
+  return [key = std::move(key),
+          missing = std::move(missing)](txn::Transaction& transaction) -> Status {
+    return QUORATE_TRY(Has(transaction, key)) ? Remove(transaction, key.Encode()) : missing;
+  };
+}
+
 Result<User> FindUser(txn::Transaction& transaction, const std::string& name) {
   const auto value = QUORATE_TRY(transaction.FindKey(UserKey(name).Encode()));
   if (!value) {
@@ -61,10 +69,10 @@ Result<User> FindUser(txn::Transaction& transaction, const std::string& name) {
 
 // All keys of a kind, with those names.
 Result<std::vector<std::string>> FindKeys(txn::Transaction& transaction, const std::string& prefix,
-                                          const std::function<bool(const Key&)>& wanted) {
+                                          const std::function<bool(const Key&)>& wanted = nullptr) {
   std::vector<std::string> keys;
   QUORATE_TRY(transaction.ForEachKey(prefix, [&](std::string_view key, std::string_view) {
-    if (const std::optional<Key> parsed = ParseKey(key); parsed && wanted(*parsed)) {
+    if (const std::optional<Key> parsed = ParseKey(key); parsed && (!wanted || wanted(*parsed))) {
       keys.emplace_back(key);
     }
     return true;
@@ -72,17 +80,28 @@ Result<std::vector<std::string>> FindKeys(txn::Transaction& transaction, const s
   return keys;
 }
 
-Result<std::vector<std::pair<std::string, Token>>> FindTokens(txn::Transaction& transaction,
-                                                              std::string_view user) {
-  std::vector<std::pair<std::string, Token>> tokens;
-  QUORATE_TRY(transaction.ForEachKey(
-      KeyPrefix(Key::Kind::kToken), [&](std::string_view key, std::string_view value) {
-        if (const Result<Token> token = DecodeToken(value); token && token->user == user) {
-          tokens.emplace_back(key, *token);
+// Returns the tokens or the SSH keys of a user, each with the key of its record.
+template <class Record>
+Result<std::vector<std::pair<std::string, Record>>> FindCredentials(
+    txn::Transaction& transaction, Key::Kind kind, Result<Record> (*decode)(std::string_view),
+    std::string_view user) {
+  std::vector<std::pair<std::string, Record>> records;
+  QUORATE_TRY(
+      transaction.ForEachKey(KeyPrefix(kind), [&](std::string_view key, std::string_view value) {
+        if (const Result<Record> record = decode(value); record && record->user == user) {
+          records.emplace_back(key, *record);
         }
         return true;
       }));
-  return tokens;
+  return records;
+}
+
+auto FindTokens(txn::Transaction& transaction, std::string_view user) {
+  return FindCredentials(transaction, Key::Kind::kToken, DecodeToken, user);
+}
+
+auto FindSshKeys(txn::Transaction& transaction, std::string_view user) {
+  return FindCredentials(transaction, Key::Kind::kSshKey, DecodeSshKey, user);
 }
 
 // Removes the tokens that expired first, until one more fits. No more than kTokensMax were valid before the clock went
@@ -97,19 +116,6 @@ Status MakeRoom(txn::Transaction& transaction, std::int64_t now,
     QUORATE_TRY(Remove(transaction, tokens.back().first));
   }
   return Ok();
-}
-
-Result<std::vector<std::pair<std::string, SshKey>>> FindSshKeys(txn::Transaction& transaction,
-                                                                std::string_view user) {
-  std::vector<std::pair<std::string, SshKey>> keys;
-  QUORATE_TRY(transaction.ForEachKey(
-      KeyPrefix(Key::Kind::kSshKey), [&](std::string_view key, std::string_view value) {
-        if (const Result<SshKey> ssh_key = DecodeSshKey(value); ssh_key && ssh_key->user == user) {
-          keys.emplace_back(key, *ssh_key);
-        }
-        return true;
-      }));
-  return keys;
 }
 
 // Without one, nobody could create another.
@@ -135,9 +141,8 @@ Status RemoveAll(txn::Transaction& transaction, std::vector<std::string> keys) {
 
 // What is granted to a user or a group, and that name's place in other records.
 Status RemoveSubject(txn::Transaction& transaction, const std::string& name) {
-  const auto any = [](const Key&) { return true; };
   std::vector<std::string> grants =
-      QUORATE_TRY(FindKeys(transaction, KeyPrefix(Key::Kind::kGrant, name), any));
+      QUORATE_TRY(FindKeys(transaction, KeyPrefix(Key::Kind::kGrant, name)));
   QUORATE_TRY(RemoveAll(transaction, std::move(grants)));
   return RemoveAll(
       transaction,
@@ -297,8 +302,7 @@ Result<std::string> AccessChanges::CreateUser(const NewUser& user) {
   }
   const Status created = Run([&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(CheckNameIsFree(transaction, name));
-    const auto users = QUORATE_TRY(
-        FindKeys(transaction, KeyPrefix(Key::Kind::kUser), [](const Key&) { return true; }));
+    const auto users = QUORATE_TRY(FindKeys(transaction, KeyPrefix(Key::Kind::kUser)));
     if (users.empty() && (!user.administrator || token.empty())) {
       return Error(Code::kInvalidArgument,
                    "the first user must be an administrator with a token, because only an "
@@ -320,9 +324,7 @@ Result<bool> AccessChanges::CreateFirstAdministrator(std::string_view user,
   QUORATE_CHECK(MayBeChosenToken(token));
   bool is_first = false;
   QUORATE_TRY(Run([&](txn::Transaction& transaction) -> Status {
-    is_first = QUORATE_TRY(FindKeys(transaction, KeyPrefix(Key::Kind::kUser), [](const Key&) {
-                 return true;
-               })).empty();
+    is_first = QUORATE_TRY(FindKeys(transaction, KeyPrefix(Key::Kind::kUser))).empty();
     if (!is_first) {
       return transaction.Abort();
     }
@@ -411,12 +413,8 @@ Status AccessChanges::RemoveMember(std::string_view group, std::string_view user
   const Key member{.kind = Key::Kind::kMember,
                    .first = QUORATE_TRY(ParseName(group)),
                    .second = QUORATE_TRY(ParseName(user))};
-  return Run([&](txn::Transaction& transaction) -> Status {
-    if (!QUORATE_TRY(Has(transaction, member))) {
-      return Missing("member", fmt::format("{} of {}", member.second, member.first));
-    }
-    return Remove(transaction, member.Encode());
-  });
+  return Run(
+      Removal(member, Missing("member", fmt::format("{} of {}", member.second, member.first))));
 }
 
 Status AccessChanges::Grant(std::string_view subject, std::string_view scope, Level level) {
@@ -427,11 +425,8 @@ Status AccessChanges::Grant(std::string_view subject, std::string_view scope, Le
     return Error(Code::kInvalidArgument, "anonymous can only read");
   }
   if (level == Level::kNone) {
-    return Run([&](txn::Transaction& transaction) -> Status {
-      return QUORATE_TRY(Has(transaction, grant))
-                 ? Remove(transaction, grant.Encode())
-                 : Status(Missing("grant", fmt::format("for {} on {}", grant.first, grant.second)));
-    });
+    return Run(
+        Removal(grant, Missing("grant", fmt::format("for {} on {}", grant.first, grant.second))));
   }
   return RunSetting(grant.second, [&](txn::Transaction& transaction) -> Status {
     const bool known = grant.first == kAnonymous || grant.first == kAuthenticated ||
@@ -597,10 +592,7 @@ Status AccessChanges::ReplaceWebhook(std::string_view name, const Webhook& forme
 
 Status AccessChanges::RemoveWebhook(std::string_view name) {
   const Key key{.kind = Key::Kind::kWebhook, .first = QUORATE_TRY(ParseName(name))};
-  return Run([&](txn::Transaction& transaction) -> Status {
-    return QUORATE_TRY(Has(transaction, key)) ? Remove(transaction, key.Encode())
-                                              : Status(Missing("webhook", key.first));
-  });
+  return Run(Removal(key, Missing("webhook", key.first)));
 }
 
 Status AccessChanges::SetScript(std::string_view event, std::string_view scope, std::string text,
@@ -626,25 +618,18 @@ Status AccessChanges::SetScript(std::string_view event, std::string_view scope, 
 
 Status AccessChanges::RemoveScript(std::string_view event, std::string_view scope) {
   const Key key = QUORATE_TRY(KeyOfScript(event, scope));
-  return Run([&](txn::Transaction& transaction) -> Status {
-    return QUORATE_TRY(Has(transaction, key))
-               ? Remove(transaction, key.Encode())
-               : Status(Missing("hook", fmt::format("{} for {}", key.first, key.second)));
-  });
+  return Run(Removal(key, Missing("hook", fmt::format("{} for {}", key.first, key.second))));
 }
 
 Status AccessChanges::SetQuota(std::string_view scope, const Quota& quota) {
   return Run([&](txn::Transaction& transaction) {
-    return transaction.StageKey(KeyOfQuota(scope).Encode(), std::nullopt, Encode(quota));
+    return Put(transaction, KeyOfQuota(scope), Encode(quota));
   });
 }
 
 Status AccessChanges::RemoveQuota(std::string_view scope) {
   const Key key = KeyOfQuota(scope);
-  return Run([&](txn::Transaction& transaction) -> Status {
-    return QUORATE_TRY(Has(transaction, key)) ? Remove(transaction, key.Encode())
-                                              : Status(Missing("quota for", key.first));
-  });
+  return Run(Removal(key, Missing("quota for", key.first)));
 }
 
 Status AccessChanges::CreateSigningKey() {

@@ -117,9 +117,7 @@ std::string Encode(const User& user) {
   record.set_subject(user.subject);
   record.set_client_id(user.client_id);
   record.set_suspended(user.suspended);
-  for (const std::string& group : user.provided_groups) {
-    record.add_provided_groups(group);
-  }
+  record.mutable_provided_groups()->Add(user.provided_groups.begin(), user.provided_groups.end());
   return record.SerializeAsString();
 }
 

@@ -115,45 +115,45 @@ Status GetTreeEntry(Context& context, const gitaly::TreeEntryRequest& request) {
       response);
 }
 
-// A blob may continue in further items, which have no id.
+// A batch that ends its listing after `count_max` entries. With 0 or less it has no limit.
 template <class Response>
-class BlobList {
+class CountedBatch : public Batch<Response> {
  public:
-  BlobList(Context& context, std::uint32_t count_max, std::int64_t bytes_max)
-      : repo_(context.repo()), batch_(context), count_max_(count_max), bytes_max_(bytes_max) {}
+  CountedBatch(Context& context, std::int64_t count_max)
+      : Batch<Response>(context), count_max_(count_max) {}
 
-  // `describe` adds to the first item.
-  template <class Describe>
-  Status Add(const ObjectId& id, std::uint64_t size, const Describe& describe) {
-    bool begun = false;
-    const query::Sink add = [&](std::string_view piece) {
-      auto& item = *batch_->add_blobs();
-      if (!std::exchange(begun, true)) {
-        item.set_oid(id.ToHex());
-        item.set_size(static_cast<std::int64_t>(size));
-        describe(item);
-      }
-      item.set_data(piece.data(), piece.size());
-      return batch_.Added(item);
-    };
-    QUORATE_TRY(query::StreamBlob(repo_, id, size, BytesWanted(bytes_max_, size),
-                                  [&add](std::string_view bytes) { return InPieces(bytes, add); }));
-    QUORATE_TRY(begun ? Ok() : add(""));
-    return ++count_ == count_max_ ? query::Enough() : Ok();
-  }
+  Status Count() { return ++count_ == count_max_ ? query::Enough() : Ok(); }
 
   Status Finish(Status listed) {
     QUORATE_TRY(query::UntilEnough(std::move(listed)));
-    return batch_.Flush();
+    return this->Flush();
   }
 
  private:
-  query::Repo& repo_;
-  Batch<Response> batch_;
-  const std::uint64_t count_max_;
-  const std::int64_t bytes_max_;
-  std::uint64_t count_ = 0;
+  const std::int64_t count_max_;
+  std::int64_t count_ = 0;
 };
+
+// A blob may continue in further items, which have no id. `describe` adds to the first item.
+template <class Response, class Describe>
+Status AddBlob(query::Repo& repo, CountedBatch<Response>& list, const ObjectId& id,
+               std::uint64_t size, std::int64_t bytes_max, const Describe& describe) {
+  bool begun = false;
+  const query::Sink add = [&](std::string_view piece) {
+    auto& item = *list->add_blobs();
+    if (!std::exchange(begun, true)) {
+      item.set_oid(id.ToHex());
+      item.set_size(static_cast<std::int64_t>(size));
+      describe(item);
+    }
+    item.set_data(piece.data(), piece.size());
+    return list.Added(item);
+  };
+  QUORATE_TRY(query::StreamBlob(repo, id, size, BytesWanted(bytes_max, size),
+                                [&add](std::string_view bytes) { return InPieces(bytes, add); }));
+  QUORATE_TRY(begun ? Ok() : add(""));
+  return list.Count();
+}
 
 Result<query::RevisionSet> BlobRevisions(
     Context& context, const google::protobuf::RepeatedPtrField<std::string>& revisions) {
@@ -163,88 +163,74 @@ Result<query::RevisionSet> BlobRevisions(
 
 Status ListBlobs(Context& context, const gitaly::ListBlobsRequest& request) {
   const query::RevisionSet set = QUORATE_TRY(BlobRevisions(context, request.revisions()));
-  BlobList<gitaly::ListBlobsResponse> list(context, request.limit(), request.bytes_limit());
+  CountedBatch<gitaly::ListBlobsResponse> list(context, request.limit());
   return list.Finish(query::WalkBlobs(
       context.repo(), set, [&](const ObjectId& id, std::string_view path) -> Status {
         const std::uint64_t size = QUORATE_TRY(context.repo().ReadInfo(id)).size;
-        return list.Add(id, size, [&](auto& item) {
+        return AddBlob(context.repo(), list, id, size, request.bytes_limit(), [&](auto& item) {
           item.set_path(std::string(request.with_paths() ? path : ""));
         });
       }));
 }
 
 Status ListAllBlobs(Context& context, const gitaly::ListAllBlobsRequest& request) {
-  BlobList<gitaly::ListAllBlobsResponse> list(context, request.limit(), request.bytes_limit());
-  return list.Finish(query::ForEachObject(context.repo(), ObjectType::kBlob,
-                                          [&list](const ObjectId& id, std::uint64_t size) {
-                                            return list.Add(id, size, [](auto&) {});
-                                          }));
+  CountedBatch<gitaly::ListAllBlobsResponse> list(context, request.limit());
+  return list.Finish(query::ForEachObject(
+      context.repo(), ObjectType::kBlob, [&](const ObjectId& id, std::uint64_t size) {
+        return AddBlob(context.repo(), list, id, size, request.bytes_limit(), [](auto&) {});
+      }));
 }
 
+// Ignores a blob that is not a pointer.
 template <class Response>
-class PointerList {
- public:
-  PointerList(Context& context, std::int32_t count_max)
-      : repo_(context.repo()), batch_(context), count_max_(count_max) {}
-
-  // Ignores a blob that is not a pointer.
-  Status Add(const ObjectId& id, std::uint64_t size) {
-    const objects::SharedObject blob = size > query::kLfsPointerBytesMax
-                                           ? objects::SharedObject()
-                                           : QUORATE_TRY(repo_.Read(id, ObjectType::kBlob));
-    const std::optional<query::LfsPointer> pointer = query::ParseLfsPointer(blob.content);
-    if (!pointer) {
-      return Ok();
-    }
-    gitaly::LFSPointer& item = *batch_->add_lfs_pointers();
-    item.set_oid(id.ToHex());
-    item.set_size(static_cast<std::int64_t>(size));
-    item.set_data(std::string(blob.content));
-    item.set_file_oid(std::string(pointer->digest));
-    item.set_file_size(pointer->size);
-    QUORATE_TRY(batch_.Added(item));
-    return ++count_ == count_max_ ? query::Enough() : Ok();
+Status AddPointer(query::Repo& repo, CountedBatch<Response>& list, const ObjectId& id,
+                  std::uint64_t size) {
+  const objects::SharedObject blob = size > query::kLfsPointerBytesMax
+                                         ? objects::SharedObject()
+                                         : QUORATE_TRY(repo.Read(id, ObjectType::kBlob));
+  const std::optional<query::LfsPointer> pointer = query::ParseLfsPointer(blob.content);
+  if (!pointer) {
+    return Ok();
   }
-
-  Status Finish(Status listed) {
-    QUORATE_TRY(query::UntilEnough(std::move(listed)));
-    return batch_.Flush();
-  }
-
- private:
-  query::Repo& repo_;
-  Batch<Response> batch_;
-  const std::int64_t count_max_;
-  std::int64_t count_ = 0;
-};
+  gitaly::LFSPointer& item = *list->add_lfs_pointers();
+  item.set_oid(id.ToHex());
+  item.set_size(static_cast<std::int64_t>(size));
+  item.set_data(std::string(blob.content));
+  item.set_file_oid(std::string(pointer->digest));
+  item.set_file_size(pointer->size);
+  QUORATE_TRY(list.Added(item));
+  return list.Count();
+}
 
 Status GetLFSPointers(Context& context, const gitaly::GetLFSPointersRequest& request) {
-  PointerList<gitaly::GetLFSPointersResponse> list(context, 0);
+  CountedBatch<gitaly::GetLFSPointersResponse> list(context, 0);
   for (const std::string& name : request.blob_ids()) {
     const std::optional<ObjectId> id = QUORATE_TRY(query::Resolve(context.repo(), name));
     if (!id) {
       return query::UnknownRevision(name);
     }
     const query::ObjectInfo info = QUORATE_TRY(context.repo().ReadInfo(*id));
-    QUORATE_TRY(info.type == ObjectType::kBlob ? list.Add(*id, info.size) : Ok());
+    QUORATE_TRY(info.type == ObjectType::kBlob ? AddPointer(context.repo(), list, *id, info.size)
+                                               : Ok());
   }
   return list.Finish(request.blob_ids().empty() ? Invalid("empty BlobIds") : Ok());
 }
 
 Status ListLFSPointers(Context& context, const gitaly::ListLFSPointersRequest& request) {
   const query::RevisionSet set = QUORATE_TRY(BlobRevisions(context, request.revisions()));
-  PointerList<gitaly::ListLFSPointersResponse> list(context, request.limit());
+  CountedBatch<gitaly::ListLFSPointersResponse> list(context, request.limit());
   return list.Finish(
       query::WalkBlobs(context.repo(), set, [&](const ObjectId& id, std::string_view) -> Status {
-        return list.Add(id, QUORATE_TRY(context.repo().ReadInfo(id)).size);
+        return AddPointer(context.repo(), list, id, QUORATE_TRY(context.repo().ReadInfo(id)).size);
       }));
 }
 
 Status ListAllLFSPointers(Context& context, const gitaly::ListAllLFSPointersRequest& request) {
-  PointerList<gitaly::ListAllLFSPointersResponse> list(context, request.limit());
-  return list.Finish(query::ForEachObject(
-      context.repo(), ObjectType::kBlob,
-      [&list](const ObjectId& id, std::uint64_t size) { return list.Add(id, size); }));
+  CountedBatch<gitaly::ListAllLFSPointersResponse> list(context, request.limit());
+  return list.Finish(query::ForEachObject(context.repo(), ObjectType::kBlob,
+                                          [&](const ObjectId& id, std::uint64_t size) {
+                                            return AddPointer(context.repo(), list, id, size);
+                                          }));
 }
 
 Result<bool> IsGenerated(query::Repo& repo, const gitaly::CheckBlobsGeneratedRequest::Blob& blob) {

@@ -118,12 +118,8 @@ Status GetCommitMessages(Context& context, const gitaly::GetCommitMessagesReques
     const query::CommitText commit = QUORATE_TRY(query::ReadCommit(context.repo(), id, nullptr));
     gitaly::GetCommitMessagesResponse response;
     response.set_commit_id(name);
-    QUORATE_TRY(context.Send(response));
-    response.Clear();
-    QUORATE_TRY(InPieces(commit.message, [&](std::string_view piece) {
-      response.set_message(piece.data(), piece.size());
-      return context.Send(response);
-    }));
+    QUORATE_TRY(SendWithText(context, response, &gitaly::GetCommitMessagesResponse::mutable_message,
+                             commit.message));
   }
   return Ok();
 }
@@ -142,12 +138,8 @@ Status SendSignature(Context& context, const query::CommitText& commit) {
                              : gitaly::GetCommitSignaturesResponse::SIGNER_USER);
   SetPerson(commit.author.value_or(query::Person()), *response.mutable_author());
   SetPerson(commit.committer.value_or(query::Person()), *response.mutable_committer());
-  QUORATE_TRY(context.Send(response));
-  response.Clear();
-  return InPieces(parts.text, [&](std::string_view piece) {
-    response.set_signed_text(piece.data(), piece.size());
-    return context.Send(response);
-  });
+  return SendWithText(context, response, &gitaly::GetCommitSignaturesResponse::mutable_signed_text,
+                      parts.text);
 }
 
 Status GetCommitSignatures(Context& context, const gitaly::GetCommitSignaturesRequest& request) {

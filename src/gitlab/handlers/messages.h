@@ -136,6 +136,18 @@ class Batch {
 // Calls `send` for each piece that fits into a message.
 Status InPieces(std::string_view bytes, const query::Sink& send);
 
+// Sends `head`, and then `text` in messages that have only that `field`.
+template <class Response>
+Status SendWithText(Context& context, const Response& head, std::string* (Response::*field)(),
+                    std::string_view text) {
+  QUORATE_TRY(context.Send(head));
+  Response response;
+  return InPieces(text, [&](std::string_view piece) {
+    *(response.*field)() = piece;
+    return context.Send(response);
+  });
+}
+
 // Returns the field `data` of `request` and of the messages that follow it, and no bytes at their end.
 template <class Message>
 auto DataSource(Context& context, Message& request) {

@@ -81,12 +81,8 @@ Status GetTagMessages(Context& context, const gitaly::GetTagMessagesRequest& req
     const query::TagText tag = QUORATE_TRY(query::ReadTag(context.repo(), id, nullptr));
     gitaly::GetTagMessagesResponse response;
     response.set_tag_id(name);
-    QUORATE_TRY(context.Send(response));
-    response.Clear();
-    QUORATE_TRY(InPieces(tag.message, [&](std::string_view piece) {
-      response.set_message(piece.data(), piece.size());
-      return context.Send(response);
-    }));
+    QUORATE_TRY(SendWithText(context, response, &gitaly::GetTagMessagesResponse::mutable_message,
+                             tag.message));
   }
   return Ok();
 }

@@ -180,7 +180,7 @@ Status GetTreeEntries(Context& context, const TreeRequest& request) {
   const std::string after = members ? (*members)["file_name"] : token;
   const ObjectId tree =
       QUORATE_TRY(TreeToList(context.repo(), request, members ? (*members)["tree_oid"] : ""));
-  const int limit = request.has_pagination_params() ? request.pagination_params().limit() : -1;
+  const int limit = LimitOf(request);
   Batch<gitaly::GetTreeEntriesResponse> batch(context);
   batch->mutable_pagination_cursor();
   std::vector<Entry> page;  // The cursor goes first.

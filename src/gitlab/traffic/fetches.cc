@@ -65,14 +65,16 @@ class AnswerChannel : public CallChannel {
   std::string_view request_;
 };
 
-class InfoRefsChannel final : public AnswerChannel {
+// Sends each piece as the field `kField` of a message.
+template <class Response, std::string* (Response::*kField)()>
+class FieldChannel final : public AnswerChannel {
  public:
   using AnswerChannel::AnswerChannel;
 
  private:
   Awaitable<Status> Send(std::string_view piece) override {
-    gitaly::InfoRefsResponse response;
-    response.set_data(piece.data(), piece.size());
+    Response response;
+    *(response.*kField)() = piece;
     const std::string message = response.SerializeAsString();
     co_return co_await exchange().Write(message);
   }
@@ -85,7 +87,8 @@ Awaitable<Status> InfoRefs(Request& request) {
   if (ready = ready ? Configure(request, kService, asked.git_config_options()) : ready; !ready) {
     co_return ready;
   }
-  InfoRefsChannel channel(request.exchange);
+  FieldChannel<gitaly::InfoRefsResponse, &gitaly::InfoRefsResponse::mutable_data> channel(
+      request.exchange);
   co_return co_await SendAdvertisement(request, kService, VersionOf(asked.git_protocol()),
                                        /*over_http=*/true, channel);
 }
@@ -211,19 +214,6 @@ Awaitable<Status> SshUploadPack(Request& request) {
   co_return going;
 }
 
-class ArchiveChannel final : public AnswerChannel {
- public:
-  using AnswerChannel::AnswerChannel;
-
- private:
-  Awaitable<Status> Send(std::string_view piece) override {
-    gitaly::SSHUploadArchiveResponse response;
-    response.set_stdout(piece.data(), piece.size());
-    const std::string message = response.SerializeAsString();
-    co_return co_await exchange().Write(message);
-  }
-};
-
 // The client sends its arguments and a flush, and then only reads.
 Awaitable<Result<std::string>> ReadArguments(Exchange& exchange) {
   std::string arguments;
@@ -255,13 +245,14 @@ Awaitable<Status> SshUploadArchive(Request& request) {
   if (!arguments) {
     co_return arguments.error();
   }
-  ArchiveChannel channel(request.exchange);
+  using Response = gitaly::SSHUploadArchiveResponse;
+  FieldChannel<Response, &Response::mutable_stdout> channel(request.exchange);
   channel.Ask(*arguments);
   bool refused = false;
   going = co_await service::RunUploadArchive(request.backend.services, request.caller,
                                              request.repository, channel, refused);
   if (going) {
-    gitaly::SSHUploadArchiveResponse response;
+    Response response;
     response.mutable_exit_status()->set_value(refused ? kGitDied : 0);
     const std::string message = response.SerializeAsString();
     going = co_await request.exchange.Write(message);

@@ -15,8 +15,7 @@ Status UserCreateBranch(Context& context, const gitaly::UserCreateBranchRequest&
   QUORATE_TRY(CheckFields({{!request.branch_name().empty(), "branch name"},
                            {request.has_user(), "user"},
                            {!request.start_point().empty(), "start point"}}));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   const std::optional<ObjectId> start =
       QUORATE_TRY(query::ResolveAs(operation->repo(), request.start_point(), ObjectType::kCommit));
   if (!start) {
@@ -37,8 +36,7 @@ Status UserUpdateBranch(Context& context, const gitaly::UserUpdateBranchRequest&
                            {!request.branch_name().empty(), "branch name"},
                            {!request.oldrev().empty(), "oldrev"},
                            {!request.newrev().empty(), "newrev"}}));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   const auto before = ObjectId::FromHex(operation->repo().format(), request.oldrev());
   const auto after = ObjectId::FromHex(operation->repo().format(), request.newrev());
   if (!before || !after) {
@@ -61,8 +59,7 @@ Status UserUpdateBranch(Context& context, const gitaly::UserUpdateBranchRequest&
 Status UserDeleteBranch(Context& context, const gitaly::UserDeleteBranchRequest& request) {
   QUORATE_TRY(
       CheckFields({{!request.branch_name().empty(), "branch name"}, {request.has_user(), "user"}}));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   const std::optional<ObjectId> expected =
       QUORATE_TRY(operation->Expected(request.expected_old_oid()));
   QUORATE_TRY(Worded<gitaly::UserDeleteBranchError>(
@@ -97,8 +94,7 @@ Status UserFfBranch(Context& context, const gitaly::UserFFBranchRequest& request
   QUORATE_TRY(CheckFields({{!request.branch().empty(), "branch name"},
                            {request.has_user(), "user"},
                            {!request.commit_id().empty(), "commit id"}}));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   const Status moved = operation->Persist(request.expected_old_oid(),
                                           [&] { return FastForward(*operation, request); });
   if (const UpdateFault* const fault = UpdateFaultOf(moved); fault != nullptr && fault->reference) {

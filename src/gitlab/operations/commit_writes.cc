@@ -92,7 +92,7 @@ Status UserCommitFiles(Context& context, const gitaly::UserCommitFilesRequest& f
   QUORATE_TRY(CheckFields({{header.has_user(), "User"},
                            {!header.commit_message().empty(), "CommitMessage"},
                            {!header.branch_name().empty(), "BranchName"}}));
-  const auto operation = QUORATE_TRY(Operation::Begin(context, header.repository(), header.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, header));
   const std::optional<ObjectId> start = QUORATE_TRY(FindStart(*operation, header));
   const Result<std::vector<query::FileAction>> actions =
       ReceiveActions(context, operation->draft());
@@ -158,8 +158,7 @@ Status UserUpdateSubmodule(Context& context, const gitaly::UserUpdateSubmoduleRe
                            {!request.commit_message().empty(), "CommitMessage"}}));
   const ObjectId value =
       QUORATE_TRY(ParseId(context.request().repository->format(), request.commit_sha()));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   QUORATE_TRY(QUORATE_TRY(operation->HasBranches())
                   ? Ok()
                   : Refusal(StatusCode::kFailedPrecondition, "Repository is empty"));
@@ -203,7 +202,7 @@ Status UserApplyPatch(Context& context, const gitaly::UserApplyPatchRequest& fir
   const auto& header = first.header();
   QUORATE_TRY(
       CheckFields({{header.has_user(), "User"}, {!header.target_branch().empty(), "Branch"}}));
-  const auto operation = QUORATE_TRY(Operation::Begin(context, header.repository(), header.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, header));
   service::DraftFile patches(operation->draft());
   for (gitaly::UserApplyPatchRequest request; QUORATE_TRY(context.Receive(request));) {
     QUORATE_TRY(patches.Append(request.patches()));

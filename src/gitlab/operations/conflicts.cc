@@ -230,7 +230,7 @@ Status ResolveConflicts(Context& context, const gitaly::ResolveConflictsRequest&
                            {!header.target_branch().empty(), "TargetBranch"},
                            {!header.commit_message().empty(), "CommitMessage"},
                            {header.has_user(), "User"}}));
-  const auto operation = QUORATE_TRY(Operation::Begin(context, header.repository(), header.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, header));
   const query::Identity user = QUORATE_TRY(operation->UserAt(header));
   const std::vector<Resolution> resolutions = QUORATE_TRY(ReceiveResolutions(context));
   QUORATE_TRY(

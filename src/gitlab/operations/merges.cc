@@ -62,8 +62,7 @@ Status UserMergeBranch(Context& context, const gitaly::UserMergeBranchRequest& r
                            {!request.branch().empty(), "branch name"},
                            {!request.commit_id().empty(), "commit ID"},
                            {!request.message().empty(), "message"}}));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   std::optional<ObjectId> before = QUORATE_TRY(operation->Expected(request.expected_old_oid()));
   before = before ? before : QUORATE_TRY(operation->FindBranch(request.branch()));
   if (!before) {
@@ -99,7 +98,7 @@ Status UserRebaseConfirmable(Context& context, const gitaly::UserRebaseConfirmab
                            {header.has_remote_repository(), "RemoteRepository"},
                            {!header.remote_branch().empty(), "RemoteBranch"}}));
   QUORATE_TRY(CheckRevision(header.remote_branch()));
-  const auto operation = QUORATE_TRY(Operation::Begin(context, header.repository(), header.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, header));
   const std::optional<ObjectId> before =
       ObjectId::FromHex(operation->repo().format(), header.branch_sha());
   if (!before) {
@@ -146,8 +145,7 @@ Status WriteToRef(Context& context, const Message& request, const std::string& f
                   : Invalid("invalid target ref"));
   QUORATE_TRY(query::IsLiteral(request.target_ref()) ? Ok()
                                                      : Invalid("target reference is ambiguous"));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   const ObjectId first = QUORATE_TRY(
       Blamed(operation->TakeCommit(nullptr, first_parent), StatusCode::kInvalidArgument));
   const ObjectId source = QUORATE_TRY(
@@ -230,8 +228,7 @@ Status UserSquash(Context& context, const gitaly::UserSquashRequest& request) {
                            {request.has_author(), "Author"},
                            {!request.author().name().empty(), "author name"},
                            {!request.author().email().empty(), "author email"}}));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   const ObjectId start = QUORATE_TRY(ResolveForSquash(operation->repo(), request.start_sha()));
   const ObjectId end = QUORATE_TRY(ResolveForSquash(operation->repo(), request.end_sha()));
   const query::Identity user = QUORATE_TRY(operation->UserAt(request));

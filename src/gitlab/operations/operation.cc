@@ -78,15 +78,11 @@ Result<ObjectId> ValueOfRef(query::Repo& repo, const std::string& name) {
 
 }  // namespace
 
-Result<std::unique_ptr<Operation>> Operation::Begin(Context& context,
-                                                    const gitaly::Repository& repository,
-                                                    const gitaly::User& user) {
-  auto operation = std::make_unique<Operation>(context, repository, user);
-  Request& request = operation->request_;
-  request.caller.actor += Printable(user.gl_id());
-  operation->draft_ =
-      QUORATE_TRY(service::Draft::Open(context.worker(), request.caller, request.repository));
-  return operation;
+Status Operation::OpenDraft() {
+  request_.caller.actor += Printable(user_.gl_id());
+  draft_ =
+      QUORATE_TRY(service::Draft::Open(context_.worker(), request_.caller, request_.repository));
+  return Ok();
 }
 
 std::int64_t Operation::Now() const {

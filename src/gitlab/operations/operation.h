@@ -35,10 +35,13 @@ Result<query::Identity> IdentityOf(const gitaly::User& user, std::int64_t second
 // Belongs to the handler. New objects stay in its draft until Update() or CommitDraft() takes them.
 class Operation {
  public:
-  // All arguments outlive it.
-  static Result<std::unique_ptr<Operation>> Begin(Context& context,
-                                                  const gitaly::Repository& repository,
-                                                  const gitaly::User& user);
+  // `request` names the repository and the user. Both arguments outlive the operation.
+  template <class Message>
+  static Result<std::unique_ptr<Operation>> Begin(Context& context, const Message& request) {
+    auto operation = std::make_unique<Operation>(context, request.repository(), request.user());
+    QUORATE_TRY(operation->OpenDraft());
+    return operation;
+  }
   Operation(Context& context, const gitaly::Repository& repository, const gitaly::User& user)
       : context_(context), target_(repository), user_(user), request_(context.request()) {}
 
@@ -71,6 +74,7 @@ class Operation {
   Status Persist(std::string_view expected, const std::function<Status()>& attempt);
 
  private:
+  Status OpenDraft();
   std::int64_t Now() const;
 
   Context& context_;

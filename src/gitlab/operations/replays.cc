@@ -143,8 +143,7 @@ Status UserReplay(Context& context, const typename Kind::Message& request) {
                            {request.has_commit(), "Commit"},
                            {!request.branch_name().empty(), "BranchName"},
                            {!request.message().empty(), "Message"}}));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   const std::string& name =
       request.start_branch_name().empty() ? request.branch_name() : request.start_branch_name();
   const std::unique_ptr<service::ImportSource> other =

@@ -50,8 +50,7 @@ Status UserCreateTag(Context& context, const gitaly::UserCreateTagRequest& reque
   QUORATE_TRY(request.message().find('\0') == std::string::npos
                   ? Ok()
                   : Invalid("tag message contains NUL byte"));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   gitaly::UserCreateTagResponse response;
   const ObjectId value = QUORATE_TRY(MakeTag(*operation, request, *response.mutable_tag()));
   response.mutable_tag()->set_name(request.tag_name());
@@ -71,8 +70,7 @@ Status UserCreateTag(Context& context, const gitaly::UserCreateTagRequest& reque
 Status UserDeleteTag(Context& context, const gitaly::UserDeleteTagRequest& request) {
   QUORATE_TRY(
       CheckFields({{!request.tag_name().empty(), "tag name"}, {request.has_user(), "user"}}));
-  const auto operation =
-      QUORATE_TRY(Operation::Begin(context, request.repository(), request.user()));
+  const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   const std::optional<ObjectId> expected =
       QUORATE_TRY(operation->Expected(request.expected_old_oid()));
   const std::string name = "refs/tags/" + request.tag_name();

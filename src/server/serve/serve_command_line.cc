@@ -42,68 +42,33 @@ Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& argu
     const std::string toml = QUORATE_TRY(ReadWholeFile(arguments.config_file));
     QUORATE_TRY(ReadConfig(toml, arguments.config_file, config));
   }
-  const auto given = [&](const char* option) { return serve.count(option) > 0; };
-  const Config& override = arguments.overrides;
-  if (given("--data")) {
-    config.data = override.data;
-  }
-  if (given("--http")) {
-    config.http = override.http;
-  }
-  if (given("--peer")) {
-    config.peer = override.peer;
-    config.peer_given = true;
-  }
-  if (given("--advertise")) {
-    config.advertise = override.advertise;
-  }
-  if (given("--advertise-http")) {
-    config.advertise_http = override.advertise_http;
-  }
-  if (given("--zone")) {
-    config.zone = override.zone;
-  }
-  if (given("--read-replica")) {
-    config.read_replica = override.read_replica;
-  }
-  if (given("--join")) {
-    config.join = override.join;
-  }
-  if (given("--peer-ca")) {
-    config.peer_ca = override.peer_ca;
-  }
-  if (given("--peer-cert")) {
-    config.peer_cert = override.peer_cert;
-  }
-  if (given("--peer-key")) {
-    config.peer_key = override.peer_key;
-  }
-  if (given("--tls-cert")) {
-    config.tls_certificate = override.tls_certificate;
-  }
-  if (given("--tls-key")) {
-    config.tls_key = override.tls_key;
-  }
-  if (given("--admin-token-file")) {
-    config.admin_token_file = override.admin_token_file;
-  }
-  if (given("--admin-user")) {
-    config.admin_user = override.admin_user;
-  }
-  if (given("--socket")) {
-    config.socket = override.socket;
-  }
-  if (given("--insecure")) {
-    config.insecure = override.insecure;
-  }
-  config.accept_damaged_wal = override.accept_damaged_wal;
-  if (given("--log-mode")) {
-    config.log_mode = override.log_mode;
-  }
-  if (given("--create-on-push")) {
-    config.create_on_push = override.create_on_push;
-    config.create_on_push_given = true;
-  }
+  const auto take = [&](const char* option, auto Config::*field) {
+    if (serve.count(option) > 0) {
+      config.*field = arguments.overrides.*field;
+    }
+  };
+  take("--data", &Config::data);
+  take("--http", &Config::http);
+  take("--peer", &Config::peer);
+  config.peer_given |= serve.count("--peer") > 0;
+  take("--advertise", &Config::advertise);
+  take("--advertise-http", &Config::advertise_http);
+  take("--zone", &Config::zone);
+  take("--read-replica", &Config::read_replica);
+  take("--join", &Config::join);
+  take("--peer-ca", &Config::peer_ca);
+  take("--peer-cert", &Config::peer_cert);
+  take("--peer-key", &Config::peer_key);
+  take("--tls-cert", &Config::tls_certificate);
+  take("--tls-key", &Config::tls_key);
+  take("--admin-token-file", &Config::admin_token_file);
+  take("--admin-user", &Config::admin_user);
+  take("--socket", &Config::socket);
+  take("--insecure", &Config::insecure);
+  config.accept_damaged_wal = arguments.overrides.accept_damaged_wal;
+  take("--log-mode", &Config::log_mode);
+  take("--create-on-push", &Config::create_on_push);
+  config.create_on_push_given |= serve.count("--create-on-push") > 0;
   QUORATE_TRY(CheckConfig(config));
   if (!config.create_on_push_given) {
     // Such a server is never open to other machines, so they need a grant to create repositories.

@@ -35,8 +35,8 @@ Json UserJson(const AccessTable::UserEntry& entry) {
   return {{"name", entry.name},
           {"robot", entry.user.robot},
           {"administrator", entry.user.administrator},
-          {"issuer", entry.user.issuer.empty() ? Json() : Json(entry.user.issuer)},
-          {"subject", entry.user.subject.empty() ? Json() : Json(entry.user.subject)},
+          {"issuer", NullIfEmpty(entry.user.issuer)},
+          {"subject", NullIfEmpty(entry.user.subject)},
           {"groups", entry.groups},
           {"suspended", entry.user.suspended},
           {"created_unix", entry.user.created_unix_micros / 1'000'000}};
@@ -119,7 +119,6 @@ Result<Json> ResumeUser(const Request& request, const std::string& user) {
 
 Result<Json> ShowCaller(Request& request) {
   const access::Caller& caller = request.context.caller;
-  const auto text = [](const std::string& value) { return value.empty() ? Json() : Json(value); };
   const AccessTable& table = request.node().access();
   Json grants = Json::array();
   for (const AccessTable::GrantEntry& grant : access::OwnGrants(table, caller)) {
@@ -127,8 +126,8 @@ Result<Json> ShowCaller(Request& request) {
                       {"level", access::LevelName(grant.level)},
                       {"through", grant.subject}});
   }
-  Json answer = {{"user", text(caller.user)},
-                 {"token", text(caller.credential)},
+  Json answer = {{"user", NullIfEmpty(caller.user)},
+                 {"token", NullIfEmpty(caller.credential)},
                  {"administrator", request.Allows(service::Action::kManageUsers, "")},
                  {"session", !caller.session.empty()},
                  {"grants", std::move(grants)},
@@ -142,11 +141,7 @@ Result<Json> ShowCaller(Request& request) {
 }
 
 Result<Json> ListUsers(Request& request) {
-  Json list = Json::array();
-  for (const AccessTable::UserEntry& entry : request.node().access().Users()) {
-    list.push_back(UserJson(entry));
-  }
-  return Json{{"users", std::move(list)}};
+  return Json{{"users", ArrayJson(request.node().access().Users(), UserJson)}};
 }
 
 Result<Json> CreateUser(Request& request) {
@@ -169,7 +164,7 @@ Result<Json> CreateUser(Request& request) {
       fmt::format("create {} {}", user.administrator ? "administrator" : "user", user.name);
   Json not_told = QUORATE_TRY(Change(request, OfUsers(what), make));
   return Json{{"name", user.name},
-              {"token", token.empty() ? Json() : Json(token)},
+              {"token", NullIfEmpty(token)},
               {"first", first},
               {"expires_unix", TimeJson(expires)},
               {"nodes_not_told", std::move(not_told)}};

@@ -22,11 +22,6 @@ namespace {
 // A summary lists so many partitions with each condition. `quorate cluster status` shows as many rows.
 constexpr std::size_t kListedInSummary = 200;
 
-template <class T>
-Json OrNull(const std::optional<T>& value) {
-  return value ? Json(*value) : Json();
-}
-
 Json DescribeLinks(const std::vector<cluster::LinkDescription>& links) {
   Json list = Json::array();
   for (const cluster::LinkDescription& link : links) {
@@ -99,10 +94,6 @@ Json DescribeReplica(const cluster::ReplicaDescription& replica) {
 }
 
 Json DescribePartition(const cluster::PartitionDescription& partition) {
-  Json replicas = Json::array();
-  for (const cluster::ReplicaDescription& replica : partition.replicas) {
-    replicas.push_back(DescribeReplica(replica));
-  }
   Json move;
   if (partition.move) {
     move = {{"from", partition.move->from.value}, {"to", partition.move->to.value}};
@@ -117,7 +108,7 @@ Json DescribePartition(const cluster::PartitionDescription& partition) {
                {"available", partition.available},
                {"majority", partition.majority},
                {"replicas_missing", partition.replicas_missing},
-               {"replicas", std::move(replicas)},
+               {"replicas", ArrayJson(partition.replicas, DescribeReplica)},
                {"move", std::move(move)}};
   if (partition.count > 1 || partition.sleeps) {
     json["count"] = partition.count;
@@ -126,18 +117,10 @@ Json DescribePartition(const cluster::PartitionDescription& partition) {
   return json;
 }
 
-Json DescribePartitions(const std::vector<cluster::PartitionDescription>& partitions) {
-  Json list = Json::array();
-  for (const cluster::PartitionDescription& partition : partitions) {
-    list.push_back(DescribePartition(partition));
-  }
-  return list;
-}
-
 Result<Json> DescribePageOfPartitions(const cluster::Node& node, const PageQuery& query) {
   const cluster::PartitionPage page =
       QUORATE_TRY(node.admin().DescribePartitionsAfter(query.after, query.limit));
-  return Json{{"partitions", DescribePartitions(page.partitions)},
+  return Json{{"partitions", ArrayJson(page.partitions, DescribePartition)},
               {"next", page.next ? Json(page.next->value) : Json()}};
 }
 
@@ -166,8 +149,7 @@ void AddRestoreTests(const Result<archive::RestoreTestSummary>& restore_tests, J
     json["unknown"] = restore_tests.error().message();
     return;
   }
-  json["not_expired"] =
-      restore_tests->not_expired.empty() ? Json() : Json(restore_tests->not_expired);
+  json["not_expired"] = NullIfEmpty(restore_tests->not_expired);
   json["rehearsals"] = {{"interval_seconds", restore_tests->interval.count()},
                         {"oldest_seconds", restore_tests->oldest.count()},
                         {"pending", restore_tests->pending},
@@ -177,11 +159,6 @@ void AddRestoreTests(const Result<archive::RestoreTestSummary>& restore_tests, J
 
 Json DescribeCluster(const cluster::ClusterDescription& cluster,
                      const Result<archive::RestoreTestSummary>& restore_tests) {
-  Json nodes = Json::array();
-  for (const cluster::NodeDescription& node : cluster.nodes) {
-    nodes.push_back(DescribeNode(node));
-  }
-  Json partitions = DescribePartitions(cluster.partitions);
   Json transfers = Json::array();
   for (const cluster::TransferDescription& transfer : cluster.transfers) {
     transfers.push_back({{"partition", transfer.partition.value},
@@ -189,8 +166,8 @@ Json DescribeCluster(const cluster::ClusterDescription& cluster,
                          {"bytes_done", transfer.bytes_done},
                          {"bytes", transfer.bytes}});
   }
-  Json json = {{"nodes", std::move(nodes)},
-               {"partitions", std::move(partitions)},
+  Json json = {{"nodes", ArrayJson(cluster.nodes, DescribeNode)},
+               {"partitions", ArrayJson(cluster.partitions, DescribePartition)},
                {"transfers", std::move(transfers)},
                {"version", cluster.version},
                {"id", HexEncode(cluster.id)}};
@@ -198,15 +175,10 @@ Json DescribeCluster(const cluster::ClusterDescription& cluster,
   json["version_rise"] =
       cluster.finalization ? DescribeFinalization(*cluster.finalization) : Json();
   if (cluster.archive) {
-    Json without = Json::array();
-    for (const NodeId node : cluster.without_archive) {
-      without.push_back(node.value);
-    }
-    json["archive"] = {
-        {"behind_seconds", cluster.archive->seconds},
-        {"failing", ReasonsJson(cluster.archive->failing)},
-        {"unknown", cluster.archive->unknown.empty() ? Json() : Json(cluster.archive->unknown)},
-        {"nodes_without", std::move(without)}};
+    json["archive"] = {{"behind_seconds", cluster.archive->seconds},
+                       {"failing", ReasonsJson(cluster.archive->failing)},
+                       {"unknown", NullIfEmpty(cluster.archive->unknown)},
+                       {"nodes_without", IdsJson(cluster.without_archive)}};
     AddRestoreTests(restore_tests, json["archive"]);
   }
   return json;

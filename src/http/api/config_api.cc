@@ -171,11 +171,8 @@ Result<Json> ListPrefixRules(Request& request) {
 Result<Json> ChangePrefixRules(Request& request) {
   const std::string prefix = QUORATE_TRY(PrefixOfRules(request));
   const std::vector<service::ConfigChange> changes = QUORATE_TRY(ParseChanges(request.body));
-  Json not_told = Json::array();
-  for (const NodeId node :
-       QUORATE_TRY(service::ConfigurePrefix(request.services, request.context, prefix, changes))) {
-    not_told.push_back(node.value);
-  }
+  Json not_told = IdsJson(
+      QUORATE_TRY(service::ConfigurePrefix(request.services, request.context, prefix, changes)));
   return WithWarningForRules(
       {{"config", ConfigChangesJson(changes)}, {"nodes_not_told", std::move(not_told)}}, request,
       prefix, changes);

@@ -67,8 +67,7 @@ Result<Json> ChangeJson(const txn::CommittedChange& change) {
 Result<std::string> ChangeLines(const Changes& changes) {
   std::string lines;
   for (const txn::CommittedChange& change : changes) {
-    const Json json = QUORATE_TRY(ChangeJson(change));
-    lines += json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+    lines += JsonText(QUORATE_TRY(ChangeJson(change)));
   }
   return lines;
 }

@@ -124,7 +124,7 @@ class LogPage {
     if (!asked_.only_forced || forced.value_or(true)) {
       Json json = EventJson(event, QUORATE_TRY(ReadPushOptions(event)));
       if (asked_.with_forced) {
-        json["forced"] = forced ? Json(*forced) : Json();
+        json["forced"] = OrNull(forced);
       }
       events_.push_back(std::move(json));
     }

@@ -51,11 +51,10 @@ Result<Json> ReadLfsFilePage(const Request& request, service::LfsFileQuery query
       service::ListLfsFiles(request.services, repository.objects(), view, query, job.cancelled));
   Json json = {{"files", Json::array()}};
   for (const auto& [id, file] : page.files) {
-    json["files"].push_back(
-        {{"oid", id.ToHex()},
-         {"size", file.size},
-         {"added_unix_micros", file.added_unix_micros ? Json(*file.added_unix_micros) : Json()},
-         {"path", file.path ? Json(*file.path) : Json()}});
+    json["files"].push_back({{"oid", id.ToHex()},
+                             {"size", file.size},
+                             {"added_unix_micros", OrNull(file.added_unix_micros)},
+                             {"path", OrNull(file.path)}});
   }
   if (page.has_more) {
     json["next_cursor"] = page.files.rbegin()->first.ToHex();

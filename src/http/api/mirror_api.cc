@@ -22,7 +22,6 @@ Json MirrorJson(const service::Services& services, const mirror::Description& de
   const mirror::RunStatus& status = description.status;
   const std::int64_t now = services.deps.clock.WallUnix() / std::chrono::seconds(1);
   const std::int64_t success = std::max(status.success_unix, one.success_unix);
-  const auto text = [](const std::string& value) { return value.empty() ? Json() : Json(value); };
   Json json = {{"repository", description.repository},
                {"name", one.name},
                {"direction", one.pushes ? "push" : "pull"},
@@ -30,13 +29,13 @@ Json MirrorJson(const service::Services& services, const mirror::Description& de
                {"refs", one.refs},
                {"every_seconds", one.every_seconds},
                {"lfs", !one.skips_lfs},
-               {"public_key", text(one.public_key)},
-               {"added_by", text(access::FindPresentOwner(one.added_by).value_or(""))},
-               {"deleted_owner", text(access::FindDeletedOwner(one.added_by).value_or(""))},
+               {"public_key", NullIfEmpty(one.public_key)},
+               {"added_by", NullIfEmpty(access::FindPresentOwner(one.added_by).value_or(""))},
+               {"deleted_owner", NullIfEmpty(access::FindDeletedOwner(one.added_by).value_or(""))},
                {"state", mirror::StateOf(one, status, now)},
                {"running", description.is_running},
                {"lacks_lfs_files", !status.outcome.warning.empty()},
-               {"reason", text(one.stopped.empty() ? status.problem : one.stopped)},
+               {"reason", NullIfEmpty(one.stopped.empty() ? status.problem : one.stopped)},
                {"last_success_unix", success == 0 ? Json() : Json(success)},
                {"success_age_seconds", mirror::SecondsWithoutSuccess(one, status, now)},
                {"next_unix", one.is_active() ? Json(std::max(now, status.next_unix)) : Json()}};

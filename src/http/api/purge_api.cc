@@ -1,7 +1,8 @@
 #include "http/api/purge_api.h"
 
-#include <algorithm>
-#include <cctype>
+#include <absl/strings/ascii.h>
+
+#include <functional>
 #include <string>
 #include <utility>
 
@@ -13,11 +14,7 @@ namespace quorate::http {
 namespace {
 
 Json ObjectListJson(const std::vector<git::ObjectId>& ids) {
-  Json list = Json::array();
-  for (const git::ObjectId& id : ids) {
-    list.push_back(id.ToHex());
-  }
-  return Json{{"objects", std::move(list)}};
+  return Json{{"objects", ArrayJson(ids, std::mem_fn(&git::ObjectId::ToHex))}};
 }
 
 }  // namespace
@@ -28,8 +25,7 @@ Result<std::vector<git::ObjectId>> ParsePurgeRequest(const Request& request) {
   for (const std::string& name : QUORATE_TRY(json.RequiredTexts("objects"))) {
     // An LFS id has the form of a SHA-256 object id. A pointer shows it after "sha256:".
     std::string hex = name.starts_with("sha256:") ? name.substr(name.find(':') + 1) : name;
-    std::ranges::transform(hex, hex.begin(),
-                           [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+    absl::AsciiStrToLower(&hex);
     auto id = git::ObjectId::FromHex(request.repository->format(), hex);
     id = id ? id : git::ObjectId::FromHex(git::ObjectFormat::kSha256, hex);
     if (!id) {

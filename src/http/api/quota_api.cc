@@ -17,17 +17,14 @@ namespace {
 
 Json QuotaJson(const std::string& scope, const access::Quota& quota,
                const cluster::Quotas::ScopeUsage& usage) {
-  const auto limit = [](std::optional<std::uint64_t> value) {
-    return value ? Json(*value) : Json();
-  };
   return {{"scope", scope},
-          {"total_bytes", limit(quota.total_bytes)},
-          {"each_bytes", limit(quota.each_bytes)},
-          {"repositories", limit(quota.repositories)},
+          {"total_bytes", OrNull(quota.total_bytes)},
+          {"each_bytes", OrNull(quota.each_bytes)},
+          {"repositories", OrNull(quota.repositories)},
           {"used_bytes", usage.bytes},
           {"used_repositories", usage.repositories},
           {"unmeasured_repositories", usage.unknown},
-          {"largest_repository", usage.largest.empty() ? Json() : Json(usage.largest)},
+          {"largest_repository", NullIfEmpty(usage.largest)},
           {"largest_bytes", usage.largest_bytes}};
 }
 
@@ -64,12 +61,8 @@ Result<Json> ChangeQuota(const Request& request, std::string what,
                          const std::function<Status(access::AccessChanges&)>& make) {
   const service::AccessChange change{.action = service::Action::kManageCluster,
                                      .what = std::move(what)};
-  Json nodes = Json::array();
-  for (const NodeId node :
-       QUORATE_TRY(service::ChangeAccess(request.services, request.context, change, make))) {
-    nodes.push_back(node.value);
-  }
-  return nodes;
+  return IdsJson(
+      QUORATE_TRY(service::ChangeAccess(request.services, request.context, change, make)));
 }
 
 }  // namespace

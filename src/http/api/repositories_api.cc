@@ -267,12 +267,9 @@ Result<Json> PostRename(Request& request) {
                  {"hooks_ended", report.hooks_ended},
                  {"rules_begun", report.rules_begun},
                  {"rules_ended", report.rules_ended},
-                 {"nodes_not_told", Json::array()}};
+                 {"nodes_not_told", IdsJson(report.not_told)}};
   for (const access::AccessShift& shift : report.shifts) {
     answer[shift.after > shift.before ? "gains" : "losses"].push_back(ShiftJson(shift));
-  }
-  for (const NodeId node : report.not_told) {
-    answer["nodes_not_told"].push_back(node.value);
   }
   return WithNameWarning(request, renaming.to, std::move(answer));
 }

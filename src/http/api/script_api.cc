@@ -56,11 +56,7 @@ Result<Json> ChangeScript(const Request& request, const std::optional<std::strin
 }  // namespace
 
 Result<Json> ListScripts(Request& request) {
-  Json list = Json::array();
-  for (const Entry& entry : request.node().access().Scripts()) {
-    list.push_back(ScriptJson(entry));
-  }
-  return Json{{"hooks", std::move(list)}};
+  return Json{{"hooks", ArrayJson(request.node().access().Scripts(), ScriptJson)}};
 }
 
 Result<Json> ShowScript(Request& request) {

@@ -111,7 +111,7 @@ Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& nam
     json["archive"] = {
         {"purged_on_restore", true},
         {"expires_unix", copies->expire_at ? Json(copies->expire_at->count()) : Json()},
-        {"keeps_versions", copies->keeps_versions ? Json(*copies->keeps_versions) : Json()}};
+        {"keeps_versions", OrNull(copies->keeps_versions)}};
   }
   QUORATE_TRY(AddRelatives(request, json));
   AddSetAside(request, json);

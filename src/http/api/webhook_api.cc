@@ -26,7 +26,6 @@ constexpr std::size_t kWaitingMax = 1000;  // More are not counted.
 
 // The secrets stay on the server.
 Json WebhookJson(const std::string& name, const access::Webhook& webhook) {
-  const auto user = [](const std::optional<std::string>& one) { return one ? Json(*one) : Json(); };
   return {{"name", name},
           {"url", http_client::HideCredential(webhook.url)},
           {"scope", webhook.scope},
@@ -34,8 +33,8 @@ Json WebhookJson(const std::string& name, const access::Webhook& webhook) {
           {"has_authorization", !webhook.authorization.empty()},
           {"on_refusal", webhook.skips_refused ? "skip" : "retry"},
           {"created_unix", webhook.created_unix_micros / 1'000'000},
-          {"owner", user(access::FindPresentOwner(webhook.owner))},
-          {"deleted_owner", user(access::FindDeletedOwner(webhook.owner))}};
+          {"owner", OrNull(access::FindPresentOwner(webhook.owner))},
+          {"deleted_owner", OrNull(access::FindDeletedOwner(webhook.owner))}};
 }
 
 // A header cannot begin or end with a blank.

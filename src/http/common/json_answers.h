@@ -47,13 +47,28 @@ Awaitable<std::optional<std::string>> ReadJsonBody(Exchange& exchange, std::size
 // An object id, "ref: NAME", or null.
 Json RefJson(const std::optional<txn::RefValue>& value);
 
+// Returns the array of what `describe` makes of each item.
+template <class Items, class Describe>
+Json ArrayJson(const Items& items, const Describe& describe) {
+  Json array = Json::array();
+  for (const auto& item : items) {
+    array.push_back(describe(item));
+  }
+  return array;
+}
+
 template <class Id>
 Json IdsJson(const std::vector<Id>& ids) {
-  Json numbers = Json::array();
-  for (const Id id : ids) {
-    numbers.push_back(id.value);
-  }
-  return numbers;
+  return ArrayJson(ids, [](Id id) { return id.value; });
+}
+
+template <class T>
+Json OrNull(const std::optional<T>& value) {
+  return value ? Json(*value) : Json();
+}
+
+inline Json NullIfEmpty(const std::string& text) {
+  return text.empty() ? Json() : Json(text);
 }
 
 }  // namespace quorate::http

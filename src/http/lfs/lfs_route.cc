@@ -24,7 +24,7 @@ constexpr std::string_view kLfsJsonType = "application/vnd.git-lfs+json";
 Awaitable<void> SendLfsJson(Exchange& exchange, unsigned status, const Json& json) {
   ResponseHead head{.status = status, .content_type = std::string(kLfsJsonType), .headers = {}};
   head.headers.emplace_back("Cache-Control", "no-store");
-  const std::string body = json.dump(-1, ' ', false, Json::error_handler_t::replace) + "\n";
+  const std::string body = JsonText(json);
   co_await SendWhole(exchange, std::move(head), body);
 }
 

@@ -1,21 +1,16 @@
 #include "http/transport/uri.h"
 
+#include <absl/strings/ascii.h>
+
 #include <algorithm>
 #include <charconv>
 
 #include "base/percent.h"
 
 namespace quorate::http {
-namespace {
-
-char Lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
-
-}  // namespace
 
 bool EqualsIgnoringCase(std::string_view left, std::string_view right) {
-  return std::ranges::equal(left, right, {}, Lower, Lower);
+  return std::ranges::equal(left, right, {}, absl::ascii_tolower, absl::ascii_tolower);
 }
 
 std::optional<std::string_view> OriginForm(std::string_view target) {
@@ -66,9 +61,7 @@ std::string MediaType(std::string_view content_type) {
   while (content_type.ends_with(' ') || content_type.ends_with('\t')) {
     content_type.remove_suffix(1);
   }
-  std::string lower(content_type);
-  std::ranges::transform(lower, lower.begin(), Lower);
-  return lower;
+  return absl::AsciiStrToLower(std::string(content_type));
 }
 
 bool AcceptsGzip(std::string_view codings) {

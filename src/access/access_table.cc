@@ -9,6 +9,19 @@
 #include "base/bytes.h"
 
 namespace quorate::access {
+namespace {
+
+// Replaces the record under `name`, and returns it. Without a readable `value` it removes the record, and returns null.
+template <class Records, class Record>
+const Record* ReplaceRecord(Records& records, const std::string& name,
+                            const std::optional<std::string>& value,
+                            Result<Record> (*decode)(std::string_view)) {
+  records.erase(name);
+  const Result<Record> record = decode(value.value_or(""));
+  return value && record ? &records.emplace(name, *record).first->second : nullptr;
+}
+
+}  // namespace
 
 void AccessTable::OnKeys(Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
   const MutexLock lock(mutex_);
@@ -85,15 +98,10 @@ std::string_view AccessTable::FindScope(const Key& parsed, const std::string& ke
 void AccessTable::SetRecord(const Key& parsed, const std::string& key,
                             const std::optional<std::string>& value) {
   switch (parsed.kind) {
-    case Key::Kind::kUser: {
-      const Result<User> user = DecodeUser(value.value_or(""));
-      users_.erase(parsed.first);
-      if (value && user) {
-        users_.emplace(parsed.first, *user);
-      }
+    case Key::Kind::kUser:
+      ReplaceRecord(users_, parsed.first, value, DecodeUser);
       has_users_ = !users_.empty();
       break;
-    }
     case Key::Kind::kGroup: {
       const Result<std::int64_t> created = DecodeTime(value.value_or(""));
       if (value) {
@@ -125,32 +133,18 @@ void AccessTable::SetRecord(const Key& parsed, const std::string& key,
       }
       break;
     }
-    case Key::Kind::kToken: {
-      const Result<Token> token = DecodeToken(value.value_or(""));
-      tokens_.erase(key);
+    case Key::Kind::kToken:
+      ReplaceRecord(tokens_, key, value, DecodeToken);
       expiry_days_.erase(key);
-      if (value && token) {
-        tokens_.emplace(key, *token);
-      }
       break;
-    }
-    case Key::Kind::kSshKey: {
-      const Result<SshKey> ssh_key = DecodeSshKey(value.value_or(""));
-      ssh_keys_.erase(key);
-      if (value && ssh_key) {
-        ssh_keys_.emplace(key, *ssh_key);
-      }
+    case Key::Kind::kSshKey:
+      ReplaceRecord(ssh_keys_, key, value, DecodeSshKey);
       break;
-    }
-    case Key::Kind::kWebhook: {
-      const Result<Webhook> webhook = DecodeWebhook(value.value_or(""));
-      webhooks_.erase(parsed.first);
-      if (value && webhook) {
+    case Key::Kind::kWebhook:
+      if (const Webhook* webhook = ReplaceRecord(webhooks_, parsed.first, value, DecodeWebhook)) {
         NoteHook(webhook->epoch);
-        webhooks_.emplace(parsed.first, *webhook);
       }
       break;
-    }
     case Key::Kind::kScript: {
       Result<Script> script = DecodeScript(value.value_or(""));
       scripts_.erase({parsed.first, parsed.second});
@@ -174,7 +168,7 @@ void AccessTable::SetRecord(const Key& parsed, const std::string& key,
       }
       break;
     case Key::Kind::kQuota:
-      SetQuota(parsed.first, value);
+      ReplaceRecord(quotas_, parsed.first, value, DecodeQuota);
       break;
     case Key::Kind::kMirrors:
       SetMirrors(parsed.first, value);
@@ -183,25 +177,11 @@ void AccessTable::SetRecord(const Key& parsed, const std::string& key,
       SetRules(parsed.first, value);
       break;
     case Key::Kind::kSession:
-      SetSession(key, value);
+      ReplaceRecord(sessions_, key, value, DecodeSession);
       break;
     case Key::Kind::kPreparedName:
       name_settings_.SetPrepared(parsed.first, value.has_value());
       break;
-  }
-}
-
-void AccessTable::SetSession(const std::string& key, const std::optional<std::string>& value) {
-  sessions_.erase(key);
-  if (const Result<Session> session = DecodeSession(value.value_or("")); value && session) {
-    sessions_.emplace(key, *session);
-  }
-}
-
-void AccessTable::SetQuota(const std::string& scope, const std::optional<std::string>& value) {
-  quotas_.erase(scope);
-  if (const Result<Quota> quota = DecodeQuota(value.value_or("")); value && quota) {
-    quotas_.emplace(scope, *quota);
   }
 }
 

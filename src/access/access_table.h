@@ -238,10 +238,6 @@ class AccessTable {
   // The scope of the setting that the table has under this key. Empty: there is none.
   std::string_view FindScope(const Key& parsed, const std::string& key) const
       QUORATE_REQUIRES(mutex_);
-  void SetSession(const std::string& key, const std::optional<std::string>& value)
-      QUORATE_REQUIRES(mutex_);
-  void SetQuota(const std::string& scope, const std::optional<std::string>& value)
-      QUORATE_REQUIRES(mutex_);
   void SetRules(const std::string& prefix, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   void SetMirrors(const std::string& repository, const std::optional<std::string>& value)

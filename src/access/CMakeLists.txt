@@ -1,3 +1,4 @@
+find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 find_package(OpenSSL REQUIRED)
 quorate_module(access
@@ -6,4 +7,4 @@ quorate_module(access
   TESTS access_table_test.cc names_test.cc ssh_keys_test.cc tokens_test.cc
   TEST_DEPS env_testing txn_testing
   DEPS base env git txn
-  PRIVATE_EXTERNAL OpenSSL::Crypto fmt::fmt quorate::proto)
+  PRIVATE_EXTERNAL absl::strings OpenSSL::Crypto fmt::fmt quorate::proto)

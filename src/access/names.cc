@@ -1,5 +1,6 @@
 #include "access/names.h"
 
+#include <absl/strings/ascii.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,10 +14,6 @@ namespace {
 
 constexpr std::array<std::string_view, 4> kLevels = {"none", "read", "write", "admin"};
 constexpr std::size_t kNameBytesMax = 64;
-
-char Folded(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
 
 bool IsLetterOrDigit(char c) {
   return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
@@ -36,7 +33,7 @@ std::optional<Level> ParseLevel(std::string_view name) {
 
 Result<std::string> ParseName(std::string_view text) {
   std::string name(text);
-  std::ranges::transform(name, name.begin(), Folded);
+  absl::AsciiStrToLower(&name);
   const auto fits = [](char c) {
     return IsLetterOrDigit(c) || std::string_view("._-@+").find(c) != std::string_view::npos;
   };

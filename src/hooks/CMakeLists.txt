@@ -1,3 +1,4 @@
+find_package(absl REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
@@ -10,4 +11,4 @@ quorate_module(hooks COLD
   TESTS allowed_hosts_test.cc delivery_test.cc event_sender_test.cc push_event_test.cc scripts_test.cc webhooks_test.cc
   TEST_DEPS env_testing git_testing
   DEPS base env http_client git objects txn access cluster changefeed
-  PRIVATE_EXTERNAL OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json quorate::proto)
+  PRIVATE_EXTERNAL absl::strings OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json quorate::proto)

@@ -1,23 +1,15 @@
 #include "hooks/allowed_hosts.h"
 
+#include <absl/strings/match.h>
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <string_view>
 
 #include "base/host_port.h"
 #include "http_client/local_addresses.h"
 #include "http_client/url.h"
 
 namespace quorate::hooks {
-namespace {
-
-bool EqualIgnoringCase(std::string_view a, std::string_view b) {
-  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
-  return std::ranges::equal(a, b, {}, lower, lower);
-}
-
-}  // namespace
 
 bool IsAllowed(const std::string& url, const AllowedHosts& allowed) {
   const Result<HostPort> endpoint = http_client::EndpointOf(url);
@@ -27,8 +19,8 @@ bool IsAllowed(const std::string& url, const AllowedHosts& allowed) {
   const std::string with_port = JoinHostPort(endpoint->host, endpoint->port);
   const std::string as_in_url = with_port.substr(0, with_port.rfind(':'));  // IPv6 has brackets.
   return std::ranges::any_of(allowed, [&](const std::string& entry) {
-    return EqualIgnoringCase(entry, with_port) || EqualIgnoringCase(entry, as_in_url) ||
-           EqualIgnoringCase(entry, endpoint->host);
+    return absl::EqualsIgnoreCase(entry, with_port) || absl::EqualsIgnoreCase(entry, as_in_url) ||
+           absl::EqualsIgnoreCase(entry, endpoint->host);
   });
 }
 
@@ -58,7 +50,7 @@ Status CheckWebhookUrl(const std::string& url) {
 
 std::optional<std::string> WarningFor(const std::string& url, const AllowedHosts& allowed) {
   const Result<HostPort> endpoint = http_client::EndpointOf(url);
-  const bool local = endpoint && (EqualIgnoringCase(endpoint->host, "localhost") ||
+  const bool local = endpoint && (absl::EqualsIgnoreCase(endpoint->host, "localhost") ||
                                   http_client::IsLocal(endpoint->host, {}));
   if (!local || IsAllowed(url, allowed)) {
     return std::nullopt;

@@ -1,3 +1,4 @@
+find_package(absl REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
@@ -58,4 +59,4 @@ quorate_module(mirror COLD
   TESTS call_fields_test.cc definition_test.cc host_rule_test.cc lfs_batch_test.cc missing_files_test.cc push_plan_test.cc remedies_test.cc schedule_test.cc status_test.cc
   TEST_DEPS env_testing
   DEPS base env http_client net git objects query txn access cluster changefeed hooks service
-  PRIVATE_EXTERNAL OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)
+  PRIVATE_EXTERNAL absl::strings OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json)

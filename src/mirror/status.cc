@@ -1,5 +1,7 @@
 #include "mirror/status.h"
 
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <chrono>
 
@@ -17,11 +19,10 @@ namespace {
 std::string WithoutCredential(std::string text, std::string_view credential) {
   constexpr std::size_t kBytesMax = 2000;
   const std::size_t colon = credential.find(':');
-  service::Conceal(text, Base64Encode(credential), "[hidden]");
-  service::Conceal(
-      text,
-      colon + 1 == credential.size() ? credential.substr(0, colon) : credential.substr(colon + 1),
-      "[hidden]");
+  const std::string secret(colon + 1 == credential.size() ? credential.substr(0, colon)
+                                                          : credential.substr(colon + 1));
+  absl::StrReplaceAll({{Base64Encode(credential), "[hidden]"}}, &text);
+  absl::StrReplaceAll({{secret, "[hidden]"}}, &text);
   return VisibleText(text, kBytesMax);
 }
 

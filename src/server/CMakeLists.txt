@@ -1,3 +1,4 @@
+find_package(absl REQUIRED)
 find_package(CURL REQUIRED)
 find_package(tomlplusplus REQUIRED)
 find_package(nlohmann_json REQUIRED)
@@ -110,7 +111,7 @@ quorate_module(server COLD
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
   DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive exporter service mirror health http gitlab cli
-  PRIVATE_EXTERNAL CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
+  PRIVATE_EXTERNAL absl::strings CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)
 
 add_executable(quorate main.cc)

@@ -273,7 +273,7 @@ quorate_module(service
     retry_policy_test.cc
   TEST_DEPS env_testing git_testing objects_testing
   DEPS base env http_client net git objects query txn access oidc cluster hooks archive
-  PRIVATE_EXTERNAL fmt::fmt BZip2::BZip2 LibArchive::LibArchive ZLIB::ZLIB
+  PRIVATE_EXTERNAL absl::strings fmt::fmt BZip2::BZip2 LibArchive::LibArchive ZLIB::ZLIB
   PRECOMPILE [["net/asio.h"]])
 set_source_files_properties(services.cc PROPERTIES
   COMPILE_DEFINITIONS QUORATE_VERSION="${PROJECT_VERSION}")

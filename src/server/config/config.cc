@@ -1,5 +1,6 @@
 #include "server/config/config.h"
 
+#include <absl/strings/str_split.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 #include <toml++/toml.h>
@@ -509,14 +510,7 @@ Result<std::vector<NetworkRange>> ProxiesOf(const Config& config) {
 }
 
 std::vector<std::string> SplitList(const std::string& list) {
-  constexpr const char* kSeparators = ", \t\r\n";
-  std::vector<std::string> parts;
-  for (std::size_t at = list.find_first_not_of(kSeparators); at < list.size();) {
-    const std::size_t end = list.find_first_of(kSeparators, at);
-    parts.push_back(list.substr(at, end - at));
-    at = list.find_first_not_of(kSeparators, end);
-  }
-  return parts;
+  return absl::StrSplit(list, absl::ByAnyChar(", \t\r\n"), absl::SkipEmpty());
 }
 
 std::vector<std::string> ConfigKeys() {

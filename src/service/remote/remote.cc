@@ -179,11 +179,4 @@ bool IsSameServer(const RemoteAccess& a, const RemoteAccess& b) {
          ::strcasecmp(a.endpoint.host.c_str(), b.endpoint.host.c_str()) == 0;
 }
 
-void Conceal(std::string& text, std::string_view secret, std::string_view shown) {
-  for (std::size_t at = secret.empty() ? std::string::npos : text.find(secret);
-       at != std::string::npos; at = text.find(secret, at + shown.size())) {
-    text.replace(at, secret.size(), shown);
-  }
-}
-
 }  // namespace quorate::service

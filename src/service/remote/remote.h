@@ -48,7 +48,4 @@ Result<RemoteAccess> AccessOf(const Remote& remote);
 // Compares the protocol, the host and the port.
 bool IsSameServer(const RemoteAccess& a, const RemoteAccess& b);
 
-// Replaces each occurrence of `secret`.
-void Conceal(std::string& text, std::string_view secret, std::string_view shown);
-
 }  // namespace quorate::service

@@ -1,5 +1,6 @@
 #include "service/remote/scratch_repository.h"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -206,9 +207,9 @@ Result<query::GitOutcome> ScratchRepository::Try(const Job& job, const query::Si
     ExamineLenders(job, outcome);
   }
   for (const std::string& secret : access_.secrets) {
-    Conceal(outcome.errors, secret, "[hidden]");
+    absl::StrReplaceAll({{secret, "[hidden]"}}, &outcome.errors);
   }
-  Conceal(outcome.errors, folder_, ".");
+  absl::StrReplaceAll({{folder_, "."}}, &outcome.errors);
   std::erase(outcome.errors, '\r');  // SSH ends its lines with CR LF.
   return outcome;
 }

@@ -15,7 +15,6 @@
 #include "query/common/repo.h"
 
 namespace quorate::gitlab {
-namespace {}  // namespace
 
 Result<RailsRoute> RouteTo(const RailsOptions& options) {
   RailsRoute route{

@@ -156,12 +156,9 @@ Status GetInfoAttributes(Context& context, const gitaly::GetInfoAttributesReques
   if (!file || size == 0) {
     return context.Send(response);
   }
-  const query::Sink send = [&](std::string_view piece) {
-    response.set_attributes(piece.data(), piece.size());
-    return context.Send(response);
-  };
-  return query::StreamBlob(context.repo(), file->id, size, size,
-                           [&send](std::string_view bytes) { return InPieces(bytes, send); });
+  const query::Sink send =
+      DataSink(context, response, &gitaly::GetInfoAttributesResponse::mutable_attributes);
+  return query::StreamBlob(context.repo(), file->id, size, size, send);
 }
 
 }  // namespace

@@ -92,12 +92,9 @@ Status SearchFilesByContent(Context& context, const gitaly::SearchFilesByContent
   const std::optional<ObjectId> tree =
       QUORATE_TRY(query::ResolveAs(context.repo(), request.ref(), ObjectType::kTree));
   const query::Sink send = [&context](std::string_view group) -> Status {
-    gitaly::SearchFilesByContentResponse response;
-    QUORATE_TRY(InPieces(group, [&](std::string_view piece) {
-      response.set_match_data(piece.data(), piece.size());
-      return context.Send(response);
-    }));
-    response.Clear();
+    using Response = gitaly::SearchFilesByContentResponse;
+    Response response;
+    QUORATE_TRY(DataSink(context, response, &Response::mutable_match_data)(group));
     response.set_end_of_match(true);
     return context.Send(response);
   };

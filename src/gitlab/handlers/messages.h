@@ -136,18 +136,6 @@ class Batch {
 // Calls `send` for each piece that fits into a message.
 Status InPieces(std::string_view bytes, const query::Sink& send);
 
-// Sends `head`, and then `text` in messages that have only that `field`.
-template <class Response>
-Status SendWithText(Context& context, const Response& head, std::string* (Response::*field)(),
-                    std::string_view text) {
-  QUORATE_TRY(context.Send(head));
-  Response response;
-  return InPieces(text, [&](std::string_view piece) {
-    *(response.*field)() = piece;
-    return context.Send(response);
-  });
-}
-
 // Returns the field `data` of `request` and of the messages that follow it, and no bytes at their end.
 template <class Message>
 auto DataSource(Context& context, Message& request) {
@@ -162,17 +150,27 @@ auto DataSource(Context& context, Message& request) {
   };
 }
 
-// Sends bytes as the field `data`. The first message also has the other fields of `response`.
+// Sends bytes as `field`. The first message also has the other fields of `response`.
 template <class Response>
-query::Sink DataSink(Context& context, Response& response) {
-  return [&context, &response](std::string_view bytes) {
+query::Sink DataSink(Context& context, Response& response,
+                     std::string* (Response::*field)() = &Response::mutable_data) {
+  return [&context, &response, field](std::string_view bytes) {
     return InPieces(bytes, [&](std::string_view piece) {
-      response.set_data(piece.data(), piece.size());
+      *(response.*field)() = piece;
       Status sent = context.Send(response);
       response.Clear();
       return sent;
     });
   };
+}
+
+// Sends `head`, and then `text` in messages that have only that `field`.
+template <class Response>
+Status SendWithText(Context& context, const Response& head, std::string* (Response::*field)(),
+                    std::string_view text) {
+  QUORATE_TRY(context.Send(head));
+  Response response;
+  return DataSink(context, response, field)(text);
 }
 
 }  // namespace quorate::gitlab

@@ -73,9 +73,7 @@ Awaitable<void> SendFile(Exchange& exchange, const PageFile& file, bool compress
   }
   AddSafety(head);
   const std::string_view bytes = compresses ? CompressedPageFile(file) : file.bytes;
-  const Status sent =
-      co_await exchange.response().Send(std::move(head), has_it ? std::string_view() : bytes);
-  static_cast<void>(sent);  // A client that left needs no answer.
+  co_await SendWhole(exchange, std::move(head), has_it ? std::string_view() : bytes);
 }
 
 // The links stay relative, because a proxy may serve the page below a path.

@@ -1,6 +1,7 @@
 #include "http/routes.h"
 
 #include "access/access_changes.h"
+#include "cluster/cluster_admin.h"
 #include "http/api/access_api.h"
 #include "http/api/browse_api.h"
 #include "http/api/cluster_api.h"
@@ -188,11 +189,11 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/cluster/recovery", kManageCluster, kWithoutMajority, &BeginRecovery, kJson, 202},
     {"GET",    "/api/v1/cluster/recovery/result", kManageCluster, kWithoutMajority, &ShowRecoveryResult},
     {"GET",    "/api/v1/cluster/nodes/{node}", kManageCluster, kWithoutMajority, &ShowNode},
-    {"DELETE", "/api/v1/cluster/nodes/{node}", kManageCluster, kWithoutMajority, &RemoveNode, kNoBody, 202},
-    {"POST",   "/api/v1/cluster/nodes/{node}/keep", kManageCluster, kWithoutMajority, &KeepNode, kNoBody, 202},
-    {"POST",   "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kWithoutMajority, &DrainNode, kNoBody, 202},
-    {"DELETE", "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kWithoutMajority, &EndDrain, kNoBody, 202},
-    {"POST",   "/api/v1/cluster/nodes/{node}/replace", kManageCluster, kWithoutMajority, &ReplaceNode, kNoBody, 202},
+    {"DELETE", "/api/v1/cluster/nodes/{node}", kManageCluster, kWithoutMajority, &ChangeNode<&cluster::ClusterAdmin::RemoveNode>, kNoBody, 202},
+    {"POST",   "/api/v1/cluster/nodes/{node}/keep", kManageCluster, kWithoutMajority, &ChangeNode<&cluster::ClusterAdmin::KeepNode>, kNoBody, 202},
+    {"POST",   "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kWithoutMajority, &ChangeNode<&cluster::ClusterAdmin::DrainNode>, kNoBody, 202},
+    {"DELETE", "/api/v1/cluster/nodes/{node}/drain", kManageCluster, kWithoutMajority, &ChangeNode<&cluster::ClusterAdmin::EndDrain>, kNoBody, 202},
+    {"POST",   "/api/v1/cluster/nodes/{node}/replace", kManageCluster, kWithoutMajority, &ChangeNode<&cluster::ClusterAdmin::ReplaceNode>, kNoBody, 202},
     {"POST",   "/api/v1/cluster/nodes/{node}/discard", kManageCluster, kWithoutMajority, &DiscardKept, kNoBody, 202},
   };
   // clang-format on

@@ -79,8 +79,7 @@ Status AddEntryDetails(query::Repo& repo, const git::ObjectId& commit, const que
                        Json& item) {
   const git::ObjectId top = QUORATE_TRY(repo.ReadLinks(commit)).tree;
   if (entry.is_submodule()) {
-    const auto url = QUORATE_TRY(query::FindSubmoduleUrl(repo, top, entry.path));
-    item["url"] = url ? Json(*url) : Json();
+    item["url"] = OrNull(QUORATE_TRY(query::FindSubmoduleUrl(repo, top, entry.path)));
   }
   if (!entry.is_blob()) {
     return Ok();

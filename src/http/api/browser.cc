@@ -56,7 +56,7 @@ Json WithRepositoryFacts(Json answer, const Request& request, const std::string&
   Json::object_t members;
   members.reserve(answer.size() + 3);  // An object that grows copies its values.
   members.emplace_back("repository", request.name);
-  members.emplace_back("head", head.empty() ? Json() : Json(head));
+  members.emplace_back("head", NullIfEmpty(head));
   if (request.IsMirror()) {
     members.emplace_back("is_mirror", true);
   }

@@ -206,12 +206,6 @@ Result<NodeId> NodeOf(const Request& request) {
                 : Error(Code::kInvalidArgument, "a node id must be a number");
 }
 
-Result<Json> ChangeNode(const Request& request, Status (cluster::ClusterAdmin::*change)(NodeId)) {
-  const NodeId node = QUORATE_TRY(NodeOf(request));
-  QUORATE_TRY((request.node().admin().*change)(node));
-  return Json{{"node", node.value}};
-}
-
 }  // namespace
 
 Result<Json> ShowCluster(Request& request) {
@@ -362,24 +356,11 @@ Result<Json> ShowRoom(Request& request) {
               {"unknown_repositories", room.unknown_repositories}};
 }
 
-Result<Json> RemoveNode(Request& request) {
-  return ChangeNode(request, &cluster::ClusterAdmin::RemoveNode);
-}
-
-Result<Json> KeepNode(Request& request) {
-  return ChangeNode(request, &cluster::ClusterAdmin::KeepNode);
-}
-
-Result<Json> DrainNode(Request& request) {
-  return ChangeNode(request, &cluster::ClusterAdmin::DrainNode);
-}
-
-Result<Json> EndDrain(Request& request) {
-  return ChangeNode(request, &cluster::ClusterAdmin::EndDrain);
-}
-
-Result<Json> ReplaceNode(Request& request) {
-  return ChangeNode(request, &cluster::ClusterAdmin::ReplaceNode);
+Result<Json> ChangeNodeWith(const Request& request,
+                            Status (cluster::ClusterAdmin::*change)(NodeId)) {
+  const NodeId node = QUORATE_TRY(NodeOf(request));
+  QUORATE_TRY((request.node().admin().*change)(node));
+  return Json{{"node", node.value}};
 }
 
 Result<Json> DiscardKept(Request& request) {

@@ -17,11 +17,14 @@ Result<Json> BeginRecovery(Request& request);
 Result<Json> ShowRecoveryResult(Request& request);
 Result<Json> ShowNode(Request& request);
 Result<Json> ShowRoom(Request& request);
-Result<Json> RemoveNode(Request& request);
-Result<Json> KeepNode(Request& request);
-Result<Json> DrainNode(Request& request);
-Result<Json> EndDrain(Request& request);
-Result<Json> ReplaceNode(Request& request);
 Result<Json> DiscardKept(Request& request);
+
+// Both call a member of cluster::ClusterAdmin for the node in the path.
+Result<Json> ChangeNodeWith(const Request& request,
+                            Status (cluster::ClusterAdmin::*change)(NodeId));
+template <auto kChange>
+Result<Json> ChangeNode(Request& request) {
+  return ChangeNodeWith(request, kChange);
+}
 
 }  // namespace quorate::http

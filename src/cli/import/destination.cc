@@ -15,7 +15,6 @@
 #include "base/api_path.h"
 #include "base/codes.h"
 #include "cli/common/answers.h"
-#include "cli/common/git_process.h"
 #include "cli/import/git_folder.h"
 #include "cli/import/push_messages.h"
 #include "cli/lfs/lfs_commands.h"
@@ -58,11 +57,7 @@ std::string Destination::ImportTarget() const {
 }
 
 std::string Destination::GitTarget(std::string_view below) const {
-  std::string target;
-  for (const std::string_view component : Pieces(name_, '/')) {
-    target += "/" + PercentEncode(component);
-  }
-  return fmt::format("{}.git/{}", target, below);
+  return fmt::format("/{}.git/{}", EncodePathSegments(name_), below);
 }
 
 // Git's routes, the LFS API and proxies answer with a status, and without a code of the API.
@@ -150,10 +145,6 @@ Result<HideRules> Destination::ReadHideRules() {
   HideRules rules = QUORATE_TRY(ReadConfig());
   std::erase_if(rules, [](const auto& variable) { return !IsHideVariable(variable.first); });
   return rules;
-}
-
-Status Destination::WriteHideRules(HideRules before, const HideRules& after) {
-  return WriteConfig(std::move(before), after);
 }
 
 Result<std::string> Destination::OfferDescription(const std::string& description) {

@@ -32,10 +32,11 @@ class Destination {
   Result<StoredRepository> Finish(const std::string& head);  // Empty: HEAD stays.
 
   Result<HideRules> ReadHideRules();
-  // kPermissionDenied: the caller may not configure the repository. kConflict: it no longer has the rules `before`.
-  Status WriteHideRules(HideRules before, const HideRules& after);
+  using Variables = std::map<std::string, std::vector<std::string>>;
+  // kPermissionDenied: the caller may not configure the repository. kConflict: it no longer has the values `before`.
+  Status WriteConfig(Variables before, const Variables& after);
 
-  // Returns the description that the repository has afterwards: an existing one stays. Fails like WriteHideRules().
+  // Returns the description that the repository has afterwards: an existing one stays. Fails like WriteConfig().
   Result<std::string> OfferDescription(const std::string& description);
 
   // Both fail with kPermissionDenied if the caller does not administer the repository.
@@ -58,13 +59,10 @@ class Destination {
   Status UploadLfsFile(const LfsFile& file, const ApiClient::NextPiece& content);
 
  private:
-  using Variables = std::map<std::string, std::vector<std::string>>;
-
   Result<std::string> Classify(Result<std::string> answer) const;
   Result<StoredRepository> Describe(std::string_view method, const std::string& target,
                                     const std::string& body);
   Result<Variables> ReadConfig();
-  Status WriteConfig(Variables before, const Variables& after);
   std::string ImportTarget() const;
   std::string GitTarget(std::string_view below) const;
 

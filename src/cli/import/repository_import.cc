@@ -244,7 +244,7 @@ Status RepositoryImport::Hide(const ImportPlan& plan) {
   const HideRules before = QUORATE_TRY(destination_.ReadHideRules());
   const HideRules after = MergeHideRules(before, source_.hide_rules);
   QUORATE_TRY(CheckStaysHidden(plan, after, "the hideRefs settings here show it; change them"));
-  Status written = after == before ? Ok() : destination_.WriteHideRules(before, after);
+  Status written = after == before ? Ok() : destination_.WriteConfig(before, after);
   if (written || written.error().code() != Code::kPermissionDenied) {
     return written;
   }

@@ -12,26 +12,6 @@
 #include "git/config/repository_config.h"
 
 namespace quorate::cli {
-namespace {
-
-Status Put(ApiClient& client, const RepoConfigArguments& arguments,
-           const std::vector<std::string>& values) {
-  Json request = {{"values", values}};
-  if (arguments.expected_given || arguments.expected_unset) {
-    request["expected"] = arguments.expected;
-  }
-  if (access::IsPrefix(arguments.name) || arguments.name.ends_with('*')) {
-    request["name"] = arguments.variable;
-    PrintRemarks(QUORATE_TRY(ChangeVariables(client, arguments.name, Json::array({request}))));
-    return Ok();
-  }
-  const std::string target =
-      fmt::format("{}/{}", ConfigPath(arguments.name), EncodePathSegments(arguments.variable));
-  PrintRemarks(QUORATE_TRY(Ask(client, "PUT", target, request.dump())));
-  return Ok();
-}
-
-}  // namespace
 
 Status RepoConfigList(ApiClient& client, const RepoConfigArguments& arguments) {
   ListedVariables listed = QUORATE_TRY(ReadVariables(client, arguments.name, ""));
@@ -74,11 +54,19 @@ Status RepoConfigGet(ApiClient& client, const RepoConfigArguments& arguments) {
 }
 
 Status RepoConfigSet(ApiClient& client, const RepoConfigArguments& arguments) {
-  return Put(client, arguments, arguments.values);
-}
-
-Status RepoConfigUnset(ApiClient& client, const RepoConfigArguments& arguments) {
-  return Put(client, arguments, {});
+  Json request = {{"values", arguments.values}};
+  if (arguments.expected_given || arguments.expected_unset) {
+    request["expected"] = arguments.expected;
+  }
+  if (access::IsPrefix(arguments.name) || arguments.name.ends_with('*')) {
+    request["name"] = arguments.variable;
+    PrintRemarks(QUORATE_TRY(ChangeVariables(client, arguments.name, Json::array({request}))));
+    return Ok();
+  }
+  const std::string target =
+      fmt::format("{}/{}", ConfigPath(arguments.name), EncodePathSegments(arguments.variable));
+  PrintRemarks(QUORATE_TRY(Ask(client, "PUT", target, request.dump())));
+  return Ok();
 }
 
 }  // namespace quorate::cli

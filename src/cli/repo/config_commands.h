@@ -26,8 +26,7 @@ struct RepoConfigArguments {
 Status RepoConfigList(ApiClient& client, const RepoConfigArguments& arguments);
 // Prints one value on each line. kNotFound: there is none.
 Status RepoConfigGet(ApiClient& client, const RepoConfigArguments& arguments);
-// kConflict: the variable does not have the expected values.
+// Without values it removes the variable. kConflict: the variable does not have the expected values.
 Status RepoConfigSet(ApiClient& client, const RepoConfigArguments& arguments);
-Status RepoConfigUnset(ApiClient& client, const RepoConfigArguments& arguments);
 
 }  // namespace quorate::cli

@@ -356,9 +356,8 @@ void AddRepoConfig(CommandLine& line, CLI::App& repo) {
         ->required();
     return command;
   };
-  const auto add_change = [&](const char* name, const char* help,
-                              Status (*action)(ApiClient&, const RepoConfigArguments&)) {
-    CLI::App* command = add(name, help, action);
+  const auto add_change = [&](const char* name, const char* help) {
+    CLI::App* command = add(name, help, RepoConfigSet);
     command->add_option("VARIABLE", arguments.variable, "Such as uploadpack.allowAnySHA1InWant.")
         ->required()
         ->check(VariableName());
@@ -377,10 +376,10 @@ void AddRepoConfig(CommandLine& line, CLI::App& repo) {
       ->add_option("VARIABLE", arguments.variable)
       ->required()
       ->check(VariableName());
-  add_change("set", "Set a variable to a value, or to several.", RepoConfigSet)
+  add_change("set", "Set a variable to a value, or to several.")
       ->add_option("VALUE", arguments.values)
       ->required();
-  add_change("unset", "Remove a variable.", RepoConfigUnset);
+  add_change("unset", "Remove a variable.");
 }
 
 }  // namespace

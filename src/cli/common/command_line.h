@@ -71,6 +71,16 @@ class CommandLine {
   std::optional<ApiClient> client_;  // Set by check_.
 };
 
+// Returns a check of an option that refuses a value with the error of `parse`.
+template <class Parse>
+CLI::Validator AcceptedBy(Parse parse) {
+  const auto check = [parse](const std::string& text) {
+    const auto parsed = parse(text);
+    return parsed ? std::string() : parsed.error().message();
+  };
+  return {check, ""};
+}
+
 // Adds a command that only has subcommands.
 CLI::App* AddGroup(CLI::App& parent, const std::string& name, const std::string& help);
 

@@ -17,10 +17,7 @@ void AddMirrorSettings(CLI::App& command, MirrorArguments& arguments) {
       .add_option("--every", arguments.every,
                   "How often to compare both sides, such as 30s or 12h. A new mirror has 5m.")
       ->type_name("TIME")
-      ->check([](const std::string& text) -> std::string {
-        const auto span = ParseShortTimeSpan(text);
-        return span ? "" : span.error().message();
-      });
+      ->check(AcceptedBy(ParseShortTimeSpan));
   command
       .add_option("--credential-file", arguments.credential_file,
                   "For HTTP: a file with USER:PASSWORD or a token; - reads standard input.")

@@ -47,21 +47,13 @@ CLI::Validator VariableName() {
           ""};
 }
 
-CLI::Validator RepositoryName() {
-  return {[](const std::string& name) {
-            const Status fit = git::CheckRepositoryName(name);
-            return fit ? std::string() : fit.error().message();
-          },
-          ""};
-}
-
 void AddRepoCreate(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoCreateArguments>();
   CLI::App* create =
       line.AddClientCommand(repo, "create", "Create an empty repository.", RepoCreate, arguments);
   create->add_option("NAME", arguments.name, "Such as group/project.")
       ->required()
-      ->check(RepositoryName());
+      ->check(AcceptedBy(git::CheckRepositoryName));
   create
       ->add_option("--object-format", arguments.object_format,
                    "sha1 or sha256. Default: sha1, unless the first push has sha256.")
@@ -220,7 +212,7 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
   // A fork takes dozens of syncs and round trips, and the server is silent meanwhile.
   fork->callback([&line, make_fork] { line.ChooseClient(make_fork, std::chrono::minutes(10)); });
   fork->add_option("NAME", arguments.name)->required();
-  fork->add_option("NEW", arguments.fork)->required()->check(RepositoryName());
+  fork->add_option("NEW", arguments.fork)->required()->check(AcceptedBy(git::CheckRepositoryName));
   fork->add_flag("--reuse-name", arguments.reuses_name, kReuseNameHelp);
   CLI::App* fsck = line.AddClientCommand(
       repo, "fsck",

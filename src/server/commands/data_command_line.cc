@@ -28,10 +28,7 @@ void AddHistoryOption(CLI::App& command, RecoverArguments& arguments) {
                   "history of one repository. The others are set aside. May be repeated.")
       ->type_name("[REPOSITORY=]NODE")
       ->allow_extra_args(false)
-      ->check([](const std::string& text) {
-        const auto choice = cluster::HistoryChoice::Parse(text);
-        return choice ? std::string() : choice.error().message();
-      });
+      ->check(cli::AcceptedBy(cluster::HistoryChoice::Parse));
 }
 
 // The subcommands of `recover`, for nodes that are stopped.

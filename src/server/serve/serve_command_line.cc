@@ -79,13 +79,6 @@ Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& argu
   return config;
 }
 
-CLI::Validator HostAndPort() {
-  return {[](const std::string& text) {
-            const Result<HostPort> address = ParseHostPort(text);
-            return address ? std::string() : address.error().message();
-          },
-          ""};
-}
 void AddCertificates(CLI::App& serve, Config& overrides) {
   serve.add_option(
       "--peer-ca", overrides.peer_ca,
@@ -105,23 +98,23 @@ void AddServe(cli::CommandLine& line) {
   serve
       ->add_option("--http", overrides.http,
                    "Listen address for Git and the API (default 127.0.0.1:7080; port 0 picks one).")
-      ->check(HostAndPort());
+      ->check(cli::AcceptedBy(ParseHostPort));
   serve
       ->add_option("--peer", overrides.peer,
                    "Listen address for other nodes (default 127.0.0.1:7081). A single node opens "
                    "this port only with --peer, --join, --advertise or certificates.")
-      ->check(HostAndPort());
+      ->check(cli::AcceptedBy(ParseHostPort));
   serve->add_option("--join", overrides.join,
                     "Peer addresses, separated by commas; all nodes may have the same list. A new "
                     "or unused data directory joins their cluster, or waits for `cluster init`.");
   serve
       ->add_option("--advertise", overrides.advertise,
                    "The address that other nodes connect to, if it differs from --peer.")
-      ->check(HostAndPort());
+      ->check(cli::AcceptedBy(ParseHostPort));
   serve
       ->add_option("--advertise-http", overrides.advertise_http,
                    "The address to which other nodes forward requests, if it differs from --http.")
-      ->check(HostAndPort());
+      ->check(cli::AcceptedBy(ParseHostPort));
   serve->add_option("--tls-cert", overrides.tls_certificate,
                     "PEM file: the certificate for HTTPS, with its intermediate ones.");
   serve->add_option("--tls-key", overrides.tls_key, "PEM file: its key, not encrypted.");

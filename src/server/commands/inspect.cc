@@ -3,21 +3,15 @@
 #include <fmt/format.h>
 
 #include <map>
-#include <memory>
 
 #include "base/bytes.h"
 #include "cli/common/terminal.h"
-#include "cluster/disk/data_directory.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/meta/catalog.h"
 #include "consensus/conf_state.h"
-#include "env/posix/clock.h"
 #include "env/posix/file_system.h"
-#include "env/posix/prometheus_metrics.h"
-#include "env/posix/spdlog_logger.h"
-#include "env/posix/thread_pool.h"
-#include "kv/rocksdb_store.h"
 #include "log/log_store.h"
+#include "server/data/stopped_node.h"
 #include "txn/consumer.h"
 #include "txn/describe_entry.h"
 #include "txn/snapshot.h"
@@ -38,13 +32,9 @@ class Inspector {
   explicit Inspector(const InspectArguments& arguments) : arguments_(arguments) {}
 
   Status Run() {
-    directory_ = QUORATE_TRY(cluster::DataDirectory::OpenStopped(arguments_.data, files_));
-    store_ =
-        QUORATE_TRY(kv::RocksDbStore::Open(directory_->database(), {.read_only = true}, logger_));
-    log_ = std::make_unique<log::LogStore>(*store_, pool_.NewStrand(), log::LogStoreOptions{},
-                                           logger_, metrics_);
+    QUORATE_TRY(node_.OpenUnchecked(arguments_.data));
     QUORATE_TRY(ReadNames());
-    for (const StorageId storage_id : QUORATE_TRY(log_->StorageIds())) {
+    for (const StorageId storage_id : QUORATE_TRY(node_.logs().StorageIds())) {
       if (arguments_.partition == 0 || arguments_.partition == PartitionOf(storage_id).value) {
         QUORATE_TRY(Show(storage_id));
       }
@@ -54,10 +44,10 @@ class Inspector {
 
  private:
   Status ReadNames() {
-    cluster::LocalRecords records(*store_);
+    cluster::LocalRecords records(node_.store());
     QUORATE_TRY(records.Load());
     meta_ = records.StoredAs(kMetaPartition);
-    const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(meta_, *store_));
+    const txn::Snapshot meta = QUORATE_TRY(txn::Snapshot::Take(meta_, node_.store()));
     for (const auto& [name, record] : QUORATE_TRY(cluster::ReadCatalog(meta))) {
       names_[records.StoredAs(record.partition)] = name;
     }
@@ -65,8 +55,8 @@ class Inspector {
   }
 
   Status Show(StorageId storage_id) {
-    const log::StoredLog stored = QUORATE_TRY(log_->Load(storage_id));
-    const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id, *store_));
+    const log::StoredLog stored = QUORATE_TRY(node_.logs().Load(storage_id));
+    const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id, node_.store()));
     const auto name = names_.find(storage_id);
     const std::string what = storage_id == meta_    ? "(meta)"
                              : name == names_.end() ? "(no repository)"
@@ -120,7 +110,7 @@ class Inspector {
     std::uint64_t lines = 0;
     for (Lsn next = stored.truncated.lsn.Next(); next <= stored.last;) {
       const auto entries =
-          QUORATE_TRY(log_->Read(storage_id, next, stored.last.Next(), kReadBytesMax));
+          QUORATE_TRY(node_.logs().Read(storage_id, next, stored.last.Next(), kReadBytesMax));
       for (const consensus::Entry& entry : entries) {
         if (lines++ == arguments_.limit) {
           cli::Print("  ...\n");
@@ -171,7 +161,8 @@ class Inspector {
 
   Status ShowPacks(StorageId storage_id) {
     for (const std::string_view folder : {"objects/pack", "staged", "incoming"}) {
-      const std::string path = fmt::format("{}/{}", directory_->partition(storage_id), folder);
+      const std::string path =
+          fmt::format("{}/{}", node_.directory().partition(storage_id), folder);
       if (!files_.Exists(path)) {
         continue;
       }
@@ -185,14 +176,8 @@ class Inspector {
   }
 
   const InspectArguments& arguments_;
-  env::PosixClock clock_;
-  env::SpdlogLogger logger_{clock_, {.level = env::Severity::kError, .json = false}};
-  env::PrometheusMetrics metrics_;
   env::PosixFileSystem files_;
-  env::ThreadPool pool_{{.name = "inspect", .threads = 1}};
-  std::unique_ptr<cluster::DataDirectory> directory_;
-  std::unique_ptr<kv::RocksDbStore> store_;
-  std::unique_ptr<log::LogStore> log_;
+  StoppedNode node_;
   StorageId meta_;                          // The meta partition in use.
   std::map<StorageId, std::string> names_;  // The replicas in use.
 };

@@ -30,16 +30,26 @@ class StoppedNode {
     if (const auto fault = marks.CheckStoreFiles()) {
       return fault->Explain(directory_->path(), !marks.others().empty());
     }
+    return OpenStore(options);
+  }
+  // Reads the store without comparing its files with the marks of the disks.
+  Status OpenUnchecked(const std::string& data) {
+    directory_ = QUORATE_TRY(cluster::DataDirectory::OpenStopped(data, files_));
+    return OpenStore({.read_only = true});
+  }
+
+  const cluster::DataDirectory& directory() const { return *directory_; }
+  kv::Store& store() { return *store_; }
+  const log::LogStore& logs() const { return *logs_; }
+
+ private:
+  Status OpenStore(const kv::RocksDbOptions& options) {
     store_ = QUORATE_TRY(kv::RocksDbStore::Open(directory_->database(), options, logger_));
     logs_ = std::make_unique<log::LogStore>(*store_, pool_.NewStrand(), log::LogStoreOptions{},
                                             logger_, metrics_);
     return Ok();
   }
 
-  kv::Store& store() { return *store_; }
-  const log::LogStore& logs() const { return *logs_; }
-
- private:
   env::PosixClock clock_;
   env::SpdlogLogger logger_{clock_, {.level = env::Severity::kError, .json = false}};
   env::PrometheusMetrics metrics_;

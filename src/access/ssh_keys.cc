@@ -77,13 +77,11 @@ std::optional<std::string> TypeOfBlob(std::string_view bytes) {
 // Joins words until they are a complete blob. The next one is the comment.
 Result<PublicKey> JoinBlob(std::span<const std::string_view> words) {
   std::string blob;
-  for (std::size_t i = 0; i < words.size(); ++i) {
-    blob += words[i];
+  for (const std::string_view word : words) {
+    blob += word;
     const std::string bytes = Base64Decode(blob).value_or("");
     if (std::optional<std::string> type = TypeOfBlob(bytes)) {
-      return PublicKey{.type = *std::move(type),
-                       .blob = Base64Encode(bytes),
-                       .comment = std::string(i + 1 < words.size() ? words[i + 1] : "")};
+      return PublicKey{.type = *std::move(type), .blob = Base64Encode(bytes)};
     }
   }
   return NoKey(

@@ -9,9 +9,8 @@
 namespace quorate::access {
 
 struct PublicKey {
-  std::string type;     // "ssh-ed25519"
-  std::string blob;     // In base64, as sshd writes it.
-  std::string comment;  // May be empty.
+  std::string type;  // "ssh-ed25519"
+  std::string blob;  // In base64, as sshd writes it.
 
   // "SHA256:...", as `ssh-keygen -l` prints it.
   std::string Fingerprint() const;

@@ -10,7 +10,6 @@
 #include "env/wall_clock.h"
 #include "hooks/delivery.h"
 #include "mirror/remedies.h"
-#include "service/remote/remote.h"
 
 namespace quorate::mirror {
 namespace {

@@ -19,12 +19,6 @@
 namespace quorate::mirror {
 namespace {
 
-bool HasOnlyAlnumAnd(std::string_view text, std::string_view others) {
-  return std::ranges::all_of(text, [others](unsigned char c) {
-    return std::isalnum(c) != 0 || others.find(static_cast<char>(c)) != std::string_view::npos;
-  });
-}
-
 Status CheckRefPatterns(const std::vector<std::string>& patterns) {
   constexpr std::size_t kPatternsMax = 32;
   if (patterns.size() > kPatternsMax) {
@@ -206,7 +200,10 @@ bool HasSameSettings(const access::Mirror& a, const access::Mirror& b) {
 }
 
 bool IsPlainSshPath(std::string_view path) {
-  return HasOnlyAlnumAnd(path, "._-/~+@");
+  return std::ranges::all_of(path, [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("._-/~+@").find(static_cast<char>(c)) != std::string_view::npos;
+  });
 }
 
 Status CheckFitsWith(const std::vector<access::Mirror>& others, const access::Mirror& mirror) {

@@ -161,7 +161,6 @@ class Puller {
   Result<std::string> Spare(ScratchResults& results);
   Result<std::set<std::string>> FindForeign(std::set<std::string> names);
   Result<bool> LosesTooMuch(const std::vector<RefMove>& moves);
-  Result<bool> IsAncestor(const std::string& ancestor, const std::string& descendant);
   Result<std::string> HoldBack(ScratchResults& results);
   Result<std::string> RefusalOf(const git::RepositorySettings& settings, const RefMove& move);
   Status ValidateCommits(const ScratchResults& results, objects::PackReceiver& pack);
@@ -447,14 +446,10 @@ Result<bool> Puller::DropsCommits(const RefMove& move) {
   if (before.empty() || move.name.starts_with("refs/tags/")) {
     return !before.empty();
   }
-  return !QUORATE_TRY(IsAncestor(before, move.value.ToHex()));
-}
-
-Result<bool> Puller::IsAncestor(const std::string& ancestor, const std::string& descendant) {
   const service::ScratchRepository::Job job{
       .repository = service::kFetched,
-      .arguments = {"merge-base", "--is-ancestor", ancestor, descendant}};
-  return QUORATE_TRY(scratch_->Try(job)).status == 0;
+      .arguments = {"merge-base", "--is-ancestor", before, move.value.ToHex()}};
+  return QUORATE_TRY(scratch_->Try(job)).status != 0;
 }
 
 Status Puller::FeedRevisions(const ScratchResults& results, bool is_whole,

@@ -26,7 +26,6 @@ struct OverHttp {
   using In = gitaly::PostReceivePackRequest;
   using Out = gitaly::PostReceivePackResponse;
   static constexpr std::string_view kProtocol = "http";
-  static constexpr StatusCode kFailure = StatusCode::kFailedPrecondition;
   static std::string& BytesOf(In& message) { return *message.mutable_data(); }
   static std::string& BytesOf(Out& message) { return *message.mutable_data(); }
 };
@@ -35,7 +34,6 @@ struct OverSsh {
   using In = gitaly::SSHReceivePackRequest;
   using Out = gitaly::SSHReceivePackResponse;
   static constexpr std::string_view kProtocol = "ssh";
-  static constexpr StatusCode kFailure = StatusCode::kInternal;
   static std::string& BytesOf(In& message) { return *message.mutable_stdin(); }
   static std::string& BytesOf(Out& message) { return *message.mutable_stdout(); }
 };
@@ -214,7 +212,7 @@ Awaitable<Status> PostReceivePack(Request& request) {
   PushChannelOver<OverHttp> channel(request.exchange, request.backend.services.deps.git);
   const Status pushed = co_await Push(request, channel, **gate, /*over_ssh=*/false);
   co_return !pushed && pushed.error().code() == Code::kInvalidArgument
-      ? Refusal(OverHttp::kFailure, pushed.error().message())
+      ? Refusal(StatusCode::kFailedPrecondition, pushed.error().message())
       : pushed;
 }
 

@@ -15,10 +15,6 @@ namespace {
 constexpr std::array<std::string_view, 4> kLevels = {"none", "read", "write", "admin"};
 constexpr std::size_t kNameBytesMax = 64;
 
-bool IsLetterOrDigit(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
-}
-
 }  // namespace
 
 std::string_view LevelName(Level level) {
@@ -35,9 +31,11 @@ Result<std::string> ParseName(std::string_view text) {
   std::string name(text);
   absl::AsciiStrToLower(&name);
   const auto fits = [](char c) {
-    return IsLetterOrDigit(c) || std::string_view("._-@+").find(c) != std::string_view::npos;
+    return absl::ascii_isalnum(static_cast<unsigned char>(c)) ||
+           std::string_view("._-@+").find(c) != std::string_view::npos;
   };
-  if (name.empty() || name.size() > kNameBytesMax || !IsLetterOrDigit(name.front()) ||
+  if (name.empty() || name.size() > kNameBytesMax ||
+      !absl::ascii_isalnum(static_cast<unsigned char>(name.front())) ||
       !std::ranges::all_of(name, fits)) {
     return Error(Code::kInvalidArgument,
                  fmt::format("'{}' cannot be a name: it has 1 to {} letters, digits and ._-@+, and "

@@ -1,3 +1,4 @@
+find_package(absl REQUIRED)
 find_package(CLI11 REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
@@ -152,4 +153,4 @@ quorate_module(cli UNOPTIMIZED
     import/plan_test.cc
     import/tasks_test.cc
   DEPS base http_client git access
-  EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
+  EXTERNAL absl::strings CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)

@@ -25,11 +25,8 @@ std::uint64_t NumberOf(const Json& object, const char* name) {
 }
 
 std::string Text(const Json& object, const char* field) {
-  const auto found = object.find(field);
-  if (found == object.end() || found->is_null()) {
-    return "-";
-  }
-  return found->is_string() ? found->get<std::string>() : found->dump();
+  const Json& member = MemberOf(object, field);
+  return member.is_string() ? member.get<std::string>() : member.is_null() ? "-" : member.dump();
 }
 
 std::string List(const Json& object, const char* field) {

@@ -1,5 +1,6 @@
 #include "cli/common/long_lists.h"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
 #include <cstdint>
@@ -34,12 +35,7 @@ Status ReadPages(ApiClient& client, std::string_view path, const char* list,
 }
 
 std::string IndentAsItem(const std::string& text) {
-  std::string indented;
-  for (const char c : "\n" + text) {
-    indented += c;
-    indented.append(c == '\n' ? 4 : 0, ' ');
-  }
-  return indented;
+  return absl::StrReplaceAll("\n" + text, {{"\n", "\n    "}});
 }
 
 }  // namespace

@@ -153,4 +153,5 @@ quorate_module(cli UNOPTIMIZED
     import/plan_test.cc
     import/tasks_test.cc
   DEPS base http_client git access
-  EXTERNAL absl::strings CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json)
+  EXTERNAL CLI11::CLI11 fmt::fmt nlohmann_json::nlohmann_json
+  PRIVATE_EXTERNAL absl::strings)

@@ -101,8 +101,7 @@ Status CheckSearch(std::string_view query, std::string_view revision) {
 
 Status CheckSides(std::string_view left, std::string_view right) {
   QUORATE_TRY(CheckSet(left, "left revision"));
-  QUORATE_TRY(CheckSet(right, "right revision"));
-  return Ok();
+  return CheckSet(right, "right revision");
 }
 
 Result<std::optional<query::Entry>> EntryAt(query::Repo& repo, std::string_view revision,

@@ -31,14 +31,15 @@ using cluster::NodeSummary;
 using cluster::RecoveryPlan;
 using cluster::Survivors;
 
-Result<Survivors> ReadSummaries(const std::vector<std::string>& paths) {
+Result<Survivors> ReadSurvivors(const RecoverArguments& arguments) {
   env::PosixFileSystem files;
   Survivors survivors;
-  for (const std::string& path : paths) {
+  for (const std::string& path : arguments.summaries) {
     if (const Status added = survivors.Add(QUORATE_TRY(files.ReadFile(path))); !added) {
       return Error(added.error().code(), path + " " + added.error().message());
     }
   }
+  QUORATE_TRY(survivors.Choose(QUORATE_TRY(cluster::ParseChoices(arguments.histories))));
   return survivors;
 }
 
@@ -225,15 +226,13 @@ Status RecoverSummary(const RecoverArguments& arguments) {
 }
 
 Status RecoverPlan(const RecoverArguments& arguments) {
-  Survivors survivors = QUORATE_TRY(ReadSummaries(arguments.summaries));
-  QUORATE_TRY(survivors.Choose(QUORATE_TRY(cluster::ParseChoices(arguments.histories))));
+  Survivors survivors = QUORATE_TRY(ReadSurvivors(arguments));
   PrintRecoveryPlan(QUORATE_TRY(survivors.Plan()));
   return Ok();
 }
 
 Status RecoverApply(const RecoverArguments& arguments) {
-  Survivors survivors = QUORATE_TRY(ReadSummaries(arguments.summaries));
-  QUORATE_TRY(survivors.Choose(QUORATE_TRY(cluster::ParseChoices(arguments.histories))));
+  Survivors survivors = QUORATE_TRY(ReadSurvivors(arguments));
   QUORATE_TRY(BecomeOwnerOf(arguments.data));  // Only now: the summaries may be root's.
   StoppedNode node;
   QUORATE_TRY(node.Open(arguments.data, {}));

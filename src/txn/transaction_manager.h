@@ -307,8 +307,10 @@ class TransactionManager final : private log::StateMachine,
     std::vector<ReplicaId> voters;
     std::vector<ReplicaId> learners;
 
-bool Contains(ReplicaId replica) const { return std::ranges::count(voters, replica) + std::ranges::count(learners, replica) > 0; }
-};
+    bool Contains(ReplicaId replica) const {
+      return std::ranges::count(voters, replica) + std::ranges::count(learners, replica) > 0;
+    }
+  };
   // Any thread.
   Members members() const;
 

@@ -405,8 +405,13 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
   if (options.unshares && !shares_nothing) {
     request.purged = QUORATE_TRY(txn::ReadPurgeList(QUORATE_TRY(transactions_->LocalSnapshot())));
   }
-  const objects::RepackReport report =
-      QUORATE_TRY(RepackWithinSpace(*objects_, std::move(request), options_, stores_->reserve));
+  auto repacked = RepackWithinSpace(*objects_, std::move(request), options_, stores_->reserve);
+  // A run that lacks space may have removed redundant packs first.
+  if (!repacked && repacked.error().code() == Code::kResourceExhausted &&
+      transactions_->status().leading) {
+    CorrectUsage();
+  }
+  const objects::RepackReport report = QUORATE_TRY(std::move(repacked));
   if (report.packs_repacked > 0) {
     RecordTime(kRepackedFile);
   }

@@ -106,7 +106,8 @@ def parameters_of(parameters: list[Node], components: Node) -> str:
 def message(title: str, node: Node) -> str:
     """Renders a request's body or an answer."""
     content: dict[str, Node] = node.get("content", {})
-    schema = next(iter(content.values()), {}).get("schema", {})
+    first: Node = next(iter(content.values()), {})
+    schema = first.get("schema", {})
     kinds = [f"`{kind}`" for kind in content if kind != "application/json"]
     name = "`{}`" if schema == {"type": "object"} else named_type(schema) if "$ref" in schema or "allOf" in schema else ""
     sentences = [f"**{title}**", prose(node.get("description", "")), prose(", ".join(kinds)), prose(name)]

@@ -30,7 +30,7 @@ add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.)
 option(QUORATE_FULL_DEBUG_INFO "Debug information for a debugger: variables and types, too" OFF)
 
 add_library(quorate_options INTERFACE)
-target_compile_features(quorate_options INTERFACE cxx_std_20)
+target_compile_features(quorate_options INTERFACE cxx_std_23)
 target_include_directories(quorate_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_compile_options(quorate_options INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -fno-omit-frame-pointer

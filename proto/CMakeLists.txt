@@ -17,7 +17,7 @@ endforeach()
 
 add_custom_target(quorate_generated DEPENDS ${generated})  # Headers that are made, for tools/lint.
 add_library(quorate_proto STATIC ${generated})
-target_compile_features(quorate_proto PUBLIC cxx_std_20)
+target_compile_features(quorate_proto PUBLIC cxx_std_23)
 target_include_directories(quorate_proto SYSTEM PUBLIC ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(quorate_proto PUBLIC protobuf::libprotobuf)
 target_compile_options(quorate_proto PRIVATE -g1)
@@ -52,7 +52,7 @@ add_custom_target(quorate_gitaly_generated DEPENDS ${gitaly_made})
 add_dependencies(quorate_generated quorate_gitaly_generated)
 add_library(quorate_gitaly_proto STATIC ${made}/all.cc)
 add_dependencies(quorate_gitaly_proto quorate_gitaly_generated)
-target_compile_features(quorate_gitaly_proto PUBLIC cxx_std_20)
+target_compile_features(quorate_gitaly_proto PUBLIC cxx_std_23)
 target_include_directories(quorate_gitaly_proto SYSTEM PUBLIC ${made})
 target_link_libraries(quorate_gitaly_proto PUBLIC protobuf::libprotobuf)
 # More optimization doubles the time to compile, and debug information of accessors helps nobody.

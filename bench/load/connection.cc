@@ -191,7 +191,7 @@ Result<Response> Connection::ReadResponse(bool keep_body) {
     } else if (HasHeader(line, "transfer-encoding")) {
       chunked = true;
     } else if (HasHeader(line, "connection")) {
-      close = line.find("lose") != std::string::npos;
+      close = line.contains("lose");
     }
   }
   if (chunked) {

@@ -121,8 +121,8 @@ Report RunLanes(const LoadOptions& options, std::string work,
 }
 
 bool PushSucceeded(const Response& response) {
-  return response.status == 200 && response.body.find("unpack ok") != std::string::npos &&
-         response.body.find("ng ") == std::string::npos;
+  return response.status == 200 && response.body.contains("unpack ok") &&
+         !response.body.contains("ng ");
 }
 
 }  // namespace

@@ -163,7 +163,7 @@ Status CheckWebhookSize(const Webhook& webhook) {
 }
 
 Result<Key> KeyOfScript(std::string_view event, std::string_view scope) {
-  if (std::ranges::find(kScriptEvents, event) == kScriptEvents.end()) {
+  if (!std::ranges::contains(kScriptEvents, event)) {
     return Error(Code::kInvalidArgument,
                  fmt::format("there is no hook {}, but there are: {}", Printable(event),
                              fmt::join(kScriptEvents, ", ")));
@@ -185,7 +185,7 @@ Status CheckScript(std::string_view text) {
     return Error(Code::kInvalidArgument,
                  "the script begins with a byte order mark: save it as UTF-8 without one");
   }
-  if (!first_line.starts_with("#!") || first_line.find('/') == std::string_view::npos) {
+  if (!first_line.starts_with("#!") || !first_line.contains('/')) {
     return Error(Code::kInvalidArgument,
                  "the first line of the script must name its program, as in #!/bin/sh");
   }

@@ -95,7 +95,7 @@ Result<PublicKey> ParseSsh2(std::string_view text) {
   for (bool in_header = false; !text.empty();) {
     const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
     text.remove_prefix(std::min(text.find_first_not_of("\r\n", line.size()), text.size()));
-    in_header = in_header || line.find(':') != std::string_view::npos;
+    in_header = in_header || line.contains(':');
     if (!in_header && !line.starts_with("----")) {
       std::ranges::copy(WordsOf(line), std::back_inserter(body));
     }
@@ -128,9 +128,7 @@ std::string PublicKey::Fingerprint() const {
 }
 
 Result<PublicKey> ParsePublicKey(std::string_view text) {
-  const auto has = [&text](std::string_view part) {
-    return text.find(part) != std::string_view::npos;
-  };
+  const auto has = [&text](std::string_view part) { return text.contains(part); };
   if (has("PRIVATE KEY") || has("PuTTY-User-Key-File")) {
     return NoKey(
         "this is a private key: give the file that ends with .pub, and keep this one secret");

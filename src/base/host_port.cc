@@ -13,7 +13,7 @@ bool HostPort::IsLoopback() const {
 }
 
 std::string JoinHostPort(std::string_view host, std::uint16_t port) {
-  const bool v6 = host.find(':') != std::string_view::npos;
+  const bool v6 = host.contains(':');
   return v6 ? fmt::format("[{}]:{}", host, port) : fmt::format("{}:{}", host, port);
 }
 
@@ -33,7 +33,7 @@ Result<HostPort> ParseHostPort(std::string_view text) {
   }
   if (host.starts_with('[') && host.ends_with(']')) {
     host = host.substr(1, host.size() - 2);
-  } else if (host.find(':') != std::string_view::npos) {
+  } else if (host.contains(':')) {
     return bad;  // An IPv6 address without brackets is ambiguous.
   }
   result.host = host;

@@ -16,7 +16,7 @@ bool AppendUnescaped(std::string& decoded, std::string_view text, std::string_vi
   while (!text.empty()) {
     const bool is_escape = text.front() == '%';
     const auto byte = is_escape && text.size() > 2 ? HexDecode(text.substr(1, 2)) : std::nullopt;
-    if (byte && refused.find(*byte) == std::string_view::npos) {
+    if (byte && !refused.contains(*byte)) {
       decoded += *byte;
       text.remove_prefix(3);
     } else {
@@ -35,8 +35,7 @@ std::string PercentEncode(std::string_view text, std::string_view kept) {
   std::string escaped;
   for (const char c : text) {
     const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       kUnreserved.find(c) != std::string_view::npos ||
-                       kept.find(c) != std::string_view::npos;
+                       kUnreserved.contains(c) || kept.contains(c);
     if (plain) {
       escaped.push_back(c);
     } else {

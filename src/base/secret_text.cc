@@ -15,7 +15,7 @@ namespace {
 
 // Returns "" unless the file has a byte order mark of UTF-16. A chosen secret may begin like one, but has no NUL.
 std::string_view WideEncodingOf(std::string_view file) {
-  if (file.find('\0') == std::string_view::npos) {
+  if (!file.contains('\0')) {
     return "";
   }
   return file.starts_with("\xfe\xff") ? "UTF-16BE" : file.starts_with("\xff\xfe") ? "UTF-16LE" : "";
@@ -44,7 +44,7 @@ bool IsAmongBlanks(char32_t point, Blanks blanks) {
 
 // A carriage return ends a line only in a file that ends with one and has no line feed.
 char LineEndOf(std::string_view text) {
-  return text.ends_with('\r') && text.find('\n') == std::string_view::npos ? '\r' : '\n';
+  return text.ends_with('\r') && !text.contains('\n') ? '\r' : '\n';
 }
 
 }  // namespace
@@ -112,7 +112,7 @@ std::optional<std::string> RemoveArmour(std::string_view text, std::string_view 
        !lines.empty();) {
     const std::string_view line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(lines.size(), line.size() + 1));
-    if (!line.starts_with('=') && line.find(':') == std::string_view::npos) {
+    if (!line.starts_with('=') && !line.contains(':')) {
       base64 += line.substr(0, line.find_first_of("\r= "));
     }
   }

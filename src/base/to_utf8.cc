@@ -17,7 +17,7 @@ std::optional<Transcoder> Transcoder::Open(std::string_view from, std::string_vi
   constexpr std::size_t kNameBytesMax = 40;
   for (const std::string_view name : {from, to}) {
     // A slash would begin options of iconv.
-    if (name.empty() || name.size() > kNameBytesMax || name.find('/') != std::string_view::npos) {
+    if (name.empty() || name.size() > kNameBytesMax || name.contains('/')) {
       return std::nullopt;
     }
   }

@@ -70,9 +70,7 @@ class ClusterClockTest : public ClusterTest {
   }
   bool HasCondition(std::size_t index, const std::string& text) {
     const ClusterDescription cluster = nodes_[index]->node->admin().DescribeCluster().value();
-    const auto has_text = [&](const Condition& one) {
-      return one.text.find(text) != std::string::npos;
-    };
+    const auto has_text = [&](const Condition& one) { return one.text.contains(text); };
     return std::ranges::any_of(cluster.nodes, [&](const NodeDescription& node) {
       return std::ranges::any_of(node.problems, has_text) ||
              (node.process && std::ranges::any_of(node.process->conditions, has_text));

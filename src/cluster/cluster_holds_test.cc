@@ -46,7 +46,7 @@ class ClusterHoldsTest : public ClusterTest {
       for (const RemovalWait& wait : load ? load->waits_for : std::vector<RemovalWait>()) {
         reasons += wait.repositories == std::vector<std::string>{"a"} ? wait.reason : "";
       }
-      return reasons.find(words) != std::string::npos;
+      return reasons.contains(words);
     });
     return testing::AssertionResult(found) << reasons;
   }

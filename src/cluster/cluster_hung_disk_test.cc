@@ -18,7 +18,7 @@ class HangingObjects final : public env::FileSystemWrapper {
   using FileSystemWrapper::FileSystemWrapper;
 
   Status Sync(const std::string& path) override {
-    if (hangs && path.find("/partitions") != std::string::npos) {
+    if (hangs && path.contains("/partitions")) {
       answers.Wait();
     }
     return below().Sync(path);

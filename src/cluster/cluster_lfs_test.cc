@@ -156,7 +156,7 @@ class SlowLfsDisk final : public env::FileSystemWrapper {
   using FileSystemWrapper::FileSystemWrapper;
 
   Status Sync(const std::string& path) override {
-    if (path.find("/lfs/") != std::string::npos && std::filesystem::is_regular_file(path)) {
+    if (path.contains("/lfs/") && std::filesystem::is_regular_file(path)) {
       std::this_thread::sleep_for(std::chrono::seconds(1));
       ++synced;
     }
@@ -242,7 +242,7 @@ class ShortOfDescriptors final : public env::FileSystemWrapper {
 
   Result<std::string> ReadRange(const std::string& path, std::uint64_t offset,
                                 std::size_t size_max) override {
-    if (path.find("/lfs/") != std::string::npos) {
+    if (path.contains("/lfs/")) {
       return Error(Code::kInternal, "too many open files")
           .WithDetail(std::make_shared<env::Shortage>());
     }

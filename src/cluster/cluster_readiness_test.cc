@@ -83,9 +83,8 @@ class ClusterReadinessTest : public ClusterTest {
     });
   }
   bool HasLogged(std::size_t index, std::string_view text) const {
-    return std::ranges::any_of(nodes_[index]->logger.lines(), [text](const std::string& line) {
-      return line.find(text) != std::string::npos;
-    });
+    return std::ranges::any_of(nodes_[index]->logger.lines(),
+                               [text](const std::string& line) { return line.contains(text); });
   }
 
   bool has_names_ = true;

@@ -268,7 +268,7 @@ Status Node::Impl::FinishDescription(NodeReports& reports, ClusterDescription& c
   AddReports(reports, cluster);
   // Until another node has its place, a group still counts the vote of a node that was removed.
   const auto is_removed = [&cluster](NodeId node) {
-    return std::ranges::find(cluster.nodes, node, &NodeDescription::id) == cluster.nodes.end();
+    return !std::ranges::contains(cluster.nodes, node, &NodeDescription::id);
   };
   const ManualMoves::Moves orders =
       others_ == nullptr ? ManualMoves::Moves() : others_->services().orders().List();

@@ -33,7 +33,7 @@ constexpr std::chrono::milliseconds kPause(200);
 // or from it. It then takes the place of a voter, preferably of one that is down.
 std::vector<NodeId> ChooseMembersOfFork(std::vector<NodeId> voters, NodeId self,
                                         const peer::Links& links) {
-  if (std::ranges::find(voters, self) == voters.end()) {
+  if (!std::ranges::contains(voters, self)) {
     std::partition(voters.begin(), voters.end(),
                    [&links](NodeId node) { return links.IsAlive(node); });
     voters.back() = self;

@@ -241,7 +241,7 @@ TEST_F(DestinationTest, AFileThatIsWrittenWronglyIsNoticed) {
     using FileSystemWrapper::FileSystemWrapper;
     Result<std::unique_ptr<env::WritableFile>> NewFile(const std::string& path) override {
       QUORATE_TRY(below().WriteFile(path, ""));
-      return below().NewFile(path.find(part) == std::string::npos ? path : path + ".elsewhere");
+      return below().NewFile(!path.contains(part) ? path : path + ".elsewhere");
     }
     std::string part;
   } disk(world_.files);

@@ -84,7 +84,7 @@ std::string AlternatesVariable(const std::vector<std::string>& directories) {
   const char* separator = "";
   for (const std::string& path : directories) {
     list << std::exchange(separator, ":");
-    if (path.find(':') == std::string::npos) {
+    if (!path.contains(':')) {
       list << path;
     } else {
       list << std::quoted(path);

@@ -6,9 +6,7 @@
 namespace quorate::git {
 
 bool Complains(std::string_view errors, Complaint complaint) {
-  const auto has = [errors](std::string_view text) {
-    return errors.find(text) != std::string_view::npos;
-  };
+  const auto has = [errors](std::string_view text) { return errors.contains(text); };
   switch (complaint) {
     case Complaint::kError:
       return has("error:");
@@ -60,7 +58,7 @@ bool Complains(std::string_view errors, Complaint complaint) {
 std::optional<std::string_view> FindFaultOfMachine(std::string_view errors) {
   for (const std::string_view sign : {"corrupt", "unable to read", "Out of memory",
                                       "Too many open files", "not a git repository"}) {
-    if (errors.find(sign) != std::string_view::npos) {
+    if (errors.contains(sign)) {
       return sign;
     }
   }

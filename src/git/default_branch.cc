@@ -6,7 +6,7 @@ namespace quorate::git {
 
 std::optional<std::string> ChooseDefaultBranch(const std::vector<std::string_view>& names) {
   for (const std::string_view usual : {"refs/heads/main", "refs/heads/master"}) {
-    if (std::ranges::find(names, usual) != names.end()) {
+    if (std::ranges::contains(names, usual)) {
       return std::string(usual);
     }
   }

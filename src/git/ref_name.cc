@@ -11,7 +11,7 @@ constexpr std::size_t kFullNameBytesMax = 1024;
 bool IsForbiddenByte(char c) {
   const auto byte = static_cast<unsigned char>(c);
   constexpr std::string_view kForbidden = " ~^:?*[\\";
-  return byte < 0x20 || byte == 0x7f || kForbidden.find(c) != std::string_view::npos;
+  return byte < 0x20 || byte == 0x7f || kForbidden.contains(c);
 }
 
 bool IsValidComponent(std::string_view component) {

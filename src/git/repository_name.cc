@@ -32,7 +32,7 @@ Status CheckCharacters(std::string_view name) {
     if (!IsVisible(*point)) {
       return Refusal(name, "has an invisible character");
     }
-    if (*point < 0x80 && kForbidden.find(static_cast<char>(*point)) != std::string_view::npos) {
+    if (*point < 0x80 && kForbidden.contains(static_cast<char>(*point))) {
       return Refusal(name, fmt::format("has a '{}'", static_cast<char>(*point)));
     }
   }

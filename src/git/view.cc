@@ -63,8 +63,7 @@ std::string RenderConfig(const ViewOptions& options) {
 }
 
 bool IsPlainPath(std::string_view path) {
-  return path.starts_with('/') && path.find('\n') == std::string_view::npos &&
-         path.find('\0') == std::string_view::npos;
+  return path.starts_with('/') && !path.contains('\n') && !path.contains('\0');
 }
 
 // Git accepts a directory as a repository only if HEAD has this form.
@@ -76,7 +75,7 @@ Result<std::string> RenderHead(const ViewOptions& options) {
     return options.head_id.ToHex() + "\n";
   }
   if (!options.head_symref_target.starts_with("refs/") ||
-      options.head_symref_target.find('\n') != std::string::npos) {
+      options.head_symref_target.contains('\n')) {
     return Error(Code::kInvalidArgument,
                  "HEAD of a view points at '" + Printable(options.head_symref_target) + "'");
   }

@@ -25,9 +25,8 @@ Result<std::string> ChecksumOf(query::Repo& repo) {
                                                              "refs/notes/"};
   std::string sum(git::RawSize(git::ObjectFormat::kSha1), '\0');
   const auto add = [&](const query::Ref& ref) {
-    if (std::ranges::any_of(kMarks, [&ref](std::string_view mark) {
-          return ref.name.find(mark) != std::string::npos;
-        })) {
+    if (std::ranges::any_of(kMarks,
+                            [&ref](std::string_view mark) { return ref.name.contains(mark); })) {
       const std::string line = ref.id.ToHex() + " " + ref.name;
       std::array<unsigned char, EVP_MAX_MD_SIZE> digest{};
       EVP_Digest(line.data(), line.size(), digest.data(), nullptr, EVP_sha1(), nullptr);

@@ -104,7 +104,7 @@ class GitLabMember {
  private:
   http_client::LoopbackServer::Reply Judge(const std::string& request) {
     const std::size_t at = request.find("objects/quarantine-");
-    if (at != std::string::npos && request.find("heads/held") != std::string::npos &&
+    if (at != std::string::npos && request.contains("heads/held") &&
         !std::exchange(has_held_, true)) {
       handle_.NewCallback()(request.substr(at, request.find('\\', at) - at));
       released_.Wait();

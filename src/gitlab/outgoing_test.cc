@@ -26,10 +26,10 @@ class OutgoingTest : public ProjectTest {
       return {.body = R"({"status":false,"message":"GitLab has answered"})",
               .headers = "Content-Type: application/json\r\n"};
     }
-    if (request.find("oid=aaaa") != std::string::npos) {
+    if (request.contains("oid=aaaa")) {
       return {.body = LargeFile('a')};
     }
-    return {.status = request.find("oid=ffff") != std::string::npos ? 500 : 404};
+    return {.status = request.contains("oid=ffff") ? 500 : 404};
   }
   static std::string LargeFile(char byte) { return "<" + std::string(200'000, byte) + ">"; }
   static std::string Pointer(char digit) {

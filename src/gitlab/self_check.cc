@@ -50,7 +50,7 @@ nlohmann::json DescribeSettings(const GitLabOptions& options, std::string_view s
   const std::string url = options.rails.url.substr(0, options.rails.url.find_last_not_of('/') + 1);
   return {{"token_file", fmt::format("{}", fmt::join(tokens, " and "))},
           {"storages", fmt::format("{}", fmt::join(storages, ","))},
-          {"url", url.find('@') == std::string::npos ? url : digest(url)},
+          {"url", !url.contains('@') ? url : digest(url)},
           {"secret_file", digest(options.rails.secret)},
           {"signing_key_file", options.signs() ? digest(options.signing_key->identity()) : ""},
           {"committer_name", options.committer_name},

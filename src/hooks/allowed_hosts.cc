@@ -29,11 +29,11 @@ Status CheckWebhookUrl(const std::string& url) {
     return Error(Code::kInvalidArgument,
                  fmt::format("the URL of a webhook may have at most {} bytes", kUrlBytesMax));
   }
-  if (url.find("//" + std::string(http_client::kHiddenCredential)) != std::string::npos) {
+  if (url.contains("//" + std::string(http_client::kHiddenCredential))) {
     return Error(Code::kInvalidArgument,
                  "listings hide the user and password of a URL; write the URL with them");
   }
-  if (url.find(http_client::kHiddenQuery) != std::string::npos) {
+  if (url.contains(http_client::kHiddenQuery)) {
     return Error(Code::kInvalidArgument, "listings hide the query of a URL; write the URL with it");
   }
   const HostPort endpoint = QUORATE_TRY(http_client::EndpointOf(url));

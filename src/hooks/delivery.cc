@@ -53,7 +53,7 @@ std::int64_t PauseAfter(std::uint32_t failures, std::int64_t asked, std::size_t 
 
 Result<std::string> HostOf(const std::string& url) {
   const std::string host = QUORATE_TRY(http_client::EndpointOf(url)).host;
-  return host.find(':') == std::string::npos ? host : "[" + host + "]";
+  return !host.contains(':') ? host : "[" + host + "]";
 }
 
 Result<http_client::Response> Send(const Delivery& delivery, const AllowedHosts& allowed,

@@ -96,8 +96,7 @@ class WebhooksTest : public RepositoryTest {
     if (on_request_) {
       std::exchange(on_request_, nullptr)();
     }
-    const bool accepts =
-        events_.size() < accepted_max_ && request.find("refs/tags/unwanted") == std::string::npos;
+    const bool accepts = events_.size() < accepted_max_ && !request.contains("refs/tags/unwanted");
     if (accepts) {
       events_.push_back(nlohmann::json::parse(request.substr(request.find("\r\n\r\n"))));
     }

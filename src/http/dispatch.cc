@@ -213,7 +213,7 @@ Awaitable<void> Dispatcher::RunGit(std::string_view path) {
   if (page == PageAddress::kExplicit) {
     co_return co_await SendPage(exchange_);
   }
-  if (path.find("/info/lfs/") != std::string_view::npos) {
+  if (path.contains("/info/lfs/")) {
     co_return co_await RunLfs(path);
   }
   TargetRefusal& refusal = std::get<TargetRefusal>(parsed);

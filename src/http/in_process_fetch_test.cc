@@ -37,7 +37,7 @@ class InProcessFetchTest : public ServerTest {
   std::string AnsweredBy(const std::vector<std::string>& arguments) {
     const double before = Count("memory");
     const std::string body = Body(Fetch(V2Fetch(arguments), kV2));
-    std::string by = body.find("by git") == std::string::npos ? "memory" : "process";
+    std::string by = !body.contains("by git") ? "memory" : "process";
     EXPECT_EQ(Count("memory") - before, by == "memory" ? 1 : 0);
     return by;
   }

@@ -93,7 +93,7 @@ bool ComesFromGit(const RequestHead& head) {
 }  // namespace
 
 bool IsPageFile(std::string_view path) {
-  return std::ranges::find(kFiles, path, &PageFile::path) != kFiles.end();
+  return std::ranges::contains(kFiles, path, &PageFile::path);
 }
 
 Awaitable<void> ShowPageFile(Request& /*request*/, Exchange& exchange) {

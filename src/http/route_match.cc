@@ -107,7 +107,7 @@ std::string WithNameSuffix(std::string_view method, std::string_view path) {
 
 // Whether a ".git" at the end of `path` would be part of the name of a variable or a consumer.
 bool EndsWithArgument(std::string_view method, std::string_view path) {
-  return path.find(".git/") == std::string_view::npos &&
+  return !path.contains(".git/") &&
          ((method == "PUT" && LengthOfNameBefore("/config/{name}", path) > 0) ||
           (method == "DELETE" && LengthOfNameBefore("/consumers/{name}", path) > 0));
 }
@@ -165,7 +165,7 @@ Status CheckQuery(const Route& route, std::string_view query) {
   std::set<std::string> seen;
   for (const std::string& pair : SplitAt(query, '&')) {
     const std::string name = pair.substr(0, pair.find('='));
-    if (std::ranges::find(known, name) == known.end()) {
+    if (!std::ranges::contains(known, name)) {
       return Error(Code::kInvalidArgument,
                    fmt::format("unknown parameter '{}'; there are {}{}", Printable(name),
                                fmt::join(known, ", "), known.empty() ? "none" : ""));
@@ -247,7 +247,7 @@ Result<RouteMatch> MatchDownloadRoute(std::string_view method, const DownloadPat
   QUORATE_TRY(Decode(
       {{kRepository, path.repository}, {"{rev}", path.revision}, {"{path}", path.rest}}, match));
   for (const std::string& argument : match.arguments) {
-    if (argument.find('\0') != std::string::npos) {
+    if (argument.contains('\0')) {
       return Error(Code::kInvalidArgument, "the path has a NUL");
     }
   }

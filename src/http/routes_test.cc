@@ -231,9 +231,7 @@ class RouteTableTest : public JobTest {
                     "application/{}\r\nContent-Length: {}\r\n\r\n{}",
                     route.method, target, role.headers, type, expected.body.size(), expected.body));
     const std::string answer = client->ReadToEnd();
-    const auto says = [&answer](std::string_view text) {
-      return answer.find(text) != std::string::npos;
-    };
+    const auto says = [&answer](std::string_view text) { return answer.contains(text); };
     EXPECT_FALSE(says("no such resource") || Status(answer) == "405" || Status(answer) == "500")
         << answer;
     if (says("there is no repository team/")) {
@@ -256,7 +254,7 @@ class RouteTableTest : public JobTest {
       return {"403"};
     }
     // A repository that may not be read looks like a missing one.
-    const bool names_it = route.path.find("{repository}") != std::string_view::npos;
+    const bool names_it = route.path.contains("{repository}");
     return names_it ? std::set<std::string>{"404"} : std::set<std::string>{"403", "404"};
   }
 };
@@ -284,7 +282,7 @@ TEST_F(RouteTableTest, EveryRowOfTheApiRefusesAnUnknownParameter) {
   for (const Route& route : Routes()) {
     if (route.path.starts_with("/api/") && route.parameters != kAnyParameter) {
       std::string target = TargetOf(route, Need::kServer);
-      target += target.find('?') == std::string::npos ? "?dry_run=true" : "&dry_run=true";
+      target += !target.contains('?') ? "?dry_run=true" : "&dry_run=true";
       EXPECT_THAT(As(ann_, std::string(route.method), target, "{}"),
                   testing::ContainsRegex("^400 .*unknown parameter 'dry_run'; there are "))
           << route.method << " " << target;
@@ -347,7 +345,7 @@ QueryNames QueryNamesIn(const std::string& line, const std::vector<std::string>&
   }
   QueryNames names;
   for (const std::string& name : WordsAfter("{name: ", expanded)) {
-    if (expanded.find("{name: " + name + ", in: query") != std::string::npos) {
+    if (expanded.contains("{name: " + name + ", in: query")) {
       names.insert(name);
     }
   }

@@ -10,9 +10,8 @@ namespace {
 
 std::string RemedyFor(std::string_view message, std::string_view how_to_trust) {
   const auto has = [message](std::initializer_list<std::string_view> phrases) {
-    return std::ranges::any_of(phrases, [message](std::string_view phrase) {
-      return message.find(phrase) != std::string_view::npos;
-    });
+    return std::ranges::any_of(
+        phrases, [message](std::string_view phrase) { return message.contains(phrase); });
   };
   if (has({"certificate subject name", "x509: certificate is valid for",
            "x509: certificate is not valid for any names", "x509: cannot validate certificate for",

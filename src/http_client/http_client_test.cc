@@ -16,7 +16,7 @@ using ::testing::StartsWith;
 using Reply = LoopbackServer::Reply;
 
 Reply Echo(const std::string& request) {
-  return {.status = request.find("Range:") == std::string::npos ? 200 : 206, .body = request};
+  return {.status = !request.contains("Range:") ? 200 : 206, .body = request};
 }
 
 Result<Response> Get(const Reply& reply, ClientOptions options = {}, Request request = {}) {

@@ -19,8 +19,7 @@ using ParsedUrl = std::unique_ptr<CURLU, void (*)(CURLU*)>;
 // Null: it is no http:// or https:// URL.
 ParsedUrl ParseUrl(const std::string& url) {
   ParsedUrl parsed(curl_url(), curl_url_cleanup);
-  if (!(url.starts_with("http://") || url.starts_with("https://")) ||
-      url.find('\0') != std::string::npos ||
+  if (!(url.starts_with("http://") || url.starts_with("https://")) || url.contains('\0') ||
       curl_url_set(parsed.get(), CURLUPART_URL, url.c_str(), 0) != CURLUE_OK) {
     parsed.reset();
   }

@@ -119,8 +119,7 @@ rocksdb::Status AddChange(const WriteBatch::Change& change, rocksdb::ColumnFamil
 Error OpenError(const rocksdb::Status& status, const std::string& path) {
   const std::string text = status.ToString();
   const std::string doing = fmt::format("open store {}", path);
-  if (status.IsIOError() &&
-      (text.find("lock ") != std::string::npos || text.find("/LOCK") != std::string::npos)) {
+  if (status.IsIOError() && (text.contains("lock ") || text.contains("/LOCK"))) {
     return Error(Code::kAlreadyExists,
                  fmt::format("{}: another process uses this data directory ({})", doing, text));
   }
@@ -172,7 +171,7 @@ Result<bool> RepairLog(const std::string& path, env::Logger& logger) {
 }  // namespace
 
 bool IsAboutWal(std::string_view message) {
-  return message.starts_with("log file ") || message.find(" WAL ") != std::string_view::npos;
+  return message.starts_with("log file ") || message.contains(" WAL ");
 }
 
 struct RocksDbStore::Impl {

@@ -353,7 +353,7 @@ TEST_F(RocksDbStoreTest, ErasedValuesLeaveTheDiskOnceNoReaderNeedsThem) {
     return std::ranges::any_of(fs::directory_iterator(path()), [&](const auto& entry) {
       std::ifstream file(entry.path(), std::ios::binary);
       std::string bytes((std::istreambuf_iterator<char>(file)), {});
-      return bytes.find(secret) != std::string::npos;
+      return bytes.contains(secret);
     });
   };
   const auto store = Open();

@@ -69,9 +69,7 @@ Status DefineHttp(const NewMirror& wanted, const service::RemoteAccess& access,
   const std::string in_url = PercentDecodeLeniently(access.user_info);
   const std::string given =
       wanted.credential.substr(0, wanted.credential.find_last_not_of(" \r\n") + 1);
-  const auto has_password = [](const std::string& text) {
-    return text.find(':') != std::string::npos;
-  };
+  const auto has_password = [](const std::string& text) { return text.contains(':'); };
   if (given.empty()) {
     mirror.credential = in_url.empty() || has_password(in_url) ? in_url : in_url + ":";
   } else if (has_password(in_url)) {
@@ -89,7 +87,7 @@ Status DefineHttp(const NewMirror& wanted, const service::RemoteAccess& access,
 
 Status DefineSsh(const NewMirror& wanted, const service::RemoteAccess& access,
                  access::Mirror& mirror) {
-  if (!wanted.credential.empty() || access.user_info.find(':') != std::string::npos) {
+  if (!wanted.credential.empty() || access.user_info.contains(':')) {
     return FieldError(
         wanted.credential.empty() ? "url" : "credential",
         "SSH takes no password: the server makes a key for the mirror, or takes \"private_key\"");
@@ -114,7 +112,7 @@ Result<std::string> CredentialAfter(const std::string& stored, const MirrorChang
   const std::string in_url = PercentDecodeLeniently(access.user_info);
   if (change.credential) {
     const std::string& given = *change.credential;
-    const bool is_token = !given.empty() && given.find(':') == std::string::npos;
+    const bool is_token = !given.empty() && !given.contains(':');
     return is_token && may_keep && has_password && in_url.empty() ? user + ":" + given : given;
   }
   const bool url_has_new = !in_url.empty() && (in_url != user || !has_password);

@@ -58,8 +58,7 @@ Result<bool> NeedsAgreement(const access::Mirror& mirror, const Listing& theirs,
 service::RemoteFetchOptions FetchOptionsOf(const access::Mirror& mirror, const Listing& theirs) {
   service::RemoteFetchOptions options{.force = true, .prune = true};
   for (const std::string& pattern : mirror.refs) {
-    const bool is_missing =
-        pattern.find('*') == std::string::npos && !theirs.refs.contains(pattern);
+    const bool is_missing = !pattern.contains('*') && !theirs.refs.contains(pattern);
     options.refspecs.push_back(fmt::format("+{0}{1}:{0}{1}", pattern, is_missing ? "*" : ""));
   }
   return options;

@@ -15,11 +15,11 @@ std::string WidenLease(std::string_view lease, const RefPush& push) {
   constexpr std::size_t kValuesMax = 8;
   std::string wider = push.ours;
   const auto add = [&wider](std::string_view value) {
-    if (wider.find(value) == std::string::npos) {
+    if (!wider.contains(value)) {
       wider.append(wider.empty() ? "" : " ").append(value);
     }
   };
-  if (lease.find(push.theirs) != std::string_view::npos) {
+  if (lease.contains(push.theirs)) {
     add(push.theirs);
   }
   while (!lease.empty() &&
@@ -31,7 +31,7 @@ std::string WidenLease(std::string_view lease, const RefPush& push) {
 
 // A creation or a fast-forward loses nothing.
 Result<bool> MayPush(const RefPush& push, const IsFastForward& is_fast_forward) {
-  if (push.theirs.empty() || push.lease.find(push.theirs) != std::string::npos) {
+  if (push.theirs.empty() || push.lease.contains(push.theirs)) {
     return true;
   }
   if (push.ours.empty() || !push.name.starts_with("refs/heads/")) {

@@ -89,9 +89,7 @@ std::optional<std::string> BytesOfPastedKey(std::string_view text, std::string_v
 }
 
 Error WhyNoPrivateKey(std::string_view text) {
-  const auto has = [text](std::string_view part) {
-    return text.find(part) != std::string_view::npos;
-  };
+  const auto has = [text](std::string_view part) { return text.contains(part); };
   if (has("PuTTY-User-Key-File")) {
     return BadPrivateKey(
         "the key has PuTTY's format; convert it with `puttygen FILE -O private-openssh -o NEW`");

@@ -227,7 +227,7 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     for (const git::ObjectId& have : arguments.haves) {
       std::string ack;
       git::AppendPacket(ack, "ACK " + have.ToHex() + "\n");
-      const bool is_implied = earlier.find("\nparent " + have.ToHex()) != std::string::npos;
+      const bool is_implied = earlier.contains("\nparent " + have.ToHex());
       if (const std::size_t at = head.find(ack);
           !arguments.v0 && is_implied && at != std::string::npos) {
         head.erase(at, ack.size());
@@ -279,7 +279,7 @@ class FetchLikeGitTest : public ObjectStoreFixture {
     client.shallow = Without(client.shallow, answer.unshallow);
     for (const git::ObjectId& id : wants) {
       const git::ObjectId tip = id == tag_ ? tagged_ : id;
-      if (std::ranges::find(client.tips, tip) == client.tips.end()) {
+      if (!std::ranges::contains(client.tips, tip)) {
         client.tips.push_back(tip);
       }
     }

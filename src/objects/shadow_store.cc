@@ -255,8 +255,8 @@ git::ObjectFormat GuessFormatOfStore(const std::string& root, env::FileSystem& f
     }
   }
   const Result<std::string> config = files.ReadFile(root + "/git/config");
-  return config && config->find("sha256") != std::string::npos ? git::ObjectFormat::kSha256
-                                                               : git::ObjectFormat::kSha1;
+  return config && config->contains("sha256") ? git::ObjectFormat::kSha256
+                                              : git::ObjectFormat::kSha1;
 }
 
 }  // namespace quorate::objects

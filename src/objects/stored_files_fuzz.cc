@@ -43,7 +43,7 @@ void ReadStoredGraph(git::ObjectFormat format, std::string_view file) {
     const std::optional<git::CommitLinks> commit = graph.Find(id);
     QUORATE_CHECK(!commit || commit->parents.size() <= file.size());
     const git::ObjectId reached = graph.SkipUnchanged(id, may_change, 0, ~std::uint32_t{0});
-    QUORATE_CHECK(reached == id || file.find(reached.raw()) != std::string_view::npos);
+    QUORATE_CHECK(reached == id || file.contains(reached.raw()));
   }
 }
 

@@ -131,7 +131,7 @@ Result<Provider::Attempt> Provider::NewAttempt() {
   std::string url = fmt::format(
       "{}{}response_type=code&client_id={}&{}&scope={}&state={}&nonce={}"
       "&code_challenge={}&code_challenge_method=S256",
-      endpoints.authorization, endpoints.authorization.find('?') == std::string::npos ? '?' : '&',
+      endpoints.authorization, !endpoints.authorization.contains('?') ? '?' : '&',
       PercentEncode(options_.client_id), RedirectParameter(), PercentEncode(options_.scopes),
       StateOf(secret), DeriveFromSecret(secret, "nonce"),
       Base64Url(Sha256(DeriveFromSecret(secret, "verifier")).view()));

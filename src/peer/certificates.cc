@@ -58,7 +58,7 @@ Result<Certificates::Texts> Certificates::Read() const {
 // Takes as much of `wanted` as the other nodes accept. They can then take their next step, too.
 void Certificates::Approach(const Texts& wanted, const Probe& probe) {
   const std::string both =
-      in_use_.ca.find(wanted.ca) == std::string::npos ? in_use_.ca + "\n" + wanted.ca : in_use_.ca;
+      !in_use_.ca.contains(wanted.ca) ? in_use_.ca + "\n" + wanted.ca : in_use_.ca;
   const std::array steps = {Texts{both, wanted.cert, wanted.key},
                             Texts{both, in_use_.cert, in_use_.key}};
   for (const Texts& step : steps) {

@@ -153,7 +153,7 @@ std::string AlternativeName(const std::string& host) {
     return "IP:" + host;
   }
   ERR_clear_error();
-  return host.find(':') == std::string::npos ? "DNS:" + host : "";
+  return !host.contains(':') ? "DNS:" + host : "";
 }
 
 int NoPassword(char* /*buffer*/, int /*size*/, int /*writing*/, void* /*data*/) {

@@ -26,7 +26,7 @@ enum class Refusal : std::uint8_t {
 
 // `message` is that of an error of a connection.
 constexpr Refusal RefusalIn(std::string_view message) {
-  if (message.find(kOfAnotherCluster) != std::string_view::npos) {
+  if (message.contains(kOfAnotherCluster)) {
     return Refusal::kOtherCluster;
   }
   if (message.ends_with(kWasRemoved)) {
@@ -57,7 +57,7 @@ inline std::string RefusalByCluster(std::string_view cluster) {
 
 // The node that refuses belongs to `cluster`, and the caller does not.
 inline bool IsRefusalByCluster(std::string_view message, std::string_view cluster) {
-  return message.find(RefusalByCluster(cluster)) != std::string_view::npos;
+  return message.contains(RefusalByCluster(cluster));
 }
 
 // The detail of an error of Links::CallAddress(): the host answers, but no program listens on the port.

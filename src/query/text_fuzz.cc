@@ -35,7 +35,7 @@ void CheckGlob(std::string_view input) {
 
 void CheckMessage(std::string_view input) {
   for (const std::string& line : FindTrailerLines(input)) {
-    QUORATE_CHECK(line.find('\n') == std::string::npos);
+    QUORATE_CHECK(!line.contains('\n'));
   }
   QUORATE_CHECK(SubjectOf(input).find('\n') == std::string::npos);
   const Signed commit = SplitSignedCommit(input);

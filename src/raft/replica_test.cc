@@ -430,7 +430,7 @@ TEST(CompactionTest, TheLogIsKeptForAMemberBetweenAnyTwoOfItsAnswers) {
   cluster.Run(kOne, [&] { EXPECT_TRUE(leader.Campaign()); });
   cluster.Settle();
   cluster.network().SetGate([](const Message& message) {
-    return message.to != ReplicaId{3} || message.bytes.find("awaited") == std::string::npos;
+    return message.to != ReplicaId{3} || !message.bytes.contains("awaited");
   });
   Lsn awaited;
   cluster.Run(kOne, [&] { awaited = leader.Append("awaited").value().lsn; });
@@ -459,7 +459,7 @@ TEST(CompactionTest, NoEndlessLogIsKeptForAMemberThatAnswersAndDoesNotAdvance) {
   cluster.Run(kOne, [&] { EXPECT_TRUE(leader.Campaign()); });
   cluster.Settle();
   cluster.network().SetGate([](const Message& message) {
-    return message.to != ReplicaId{3} || message.bytes.find("refused") == std::string::npos;
+    return message.to != ReplicaId{3} || !message.bytes.contains("refused");
   });
   Lsn refused;
   cluster.Run(kOne, [&] { refused = leader.Append("refused").value().lsn; });

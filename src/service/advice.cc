@@ -85,7 +85,7 @@ std::string AdviseRenewal(const access::AccessTable& table, const access::Caller
   }
   if (std::ranges::count(table.KeysOf(caller.user), 0, &access::SshKey::expires_unix) > 0) {
     // The server splits the command a second time.
-    const bool has_quotes = create.find('\'') != std::string::npos;
+    const bool has_quotes = create.contains('\'');
     ways += fmt::format("  run `ssh git@HOST {}`, or\n", has_quotes ? ShellWord(create) : create);
   }
   if (user.administrator) {

@@ -14,8 +14,7 @@ std::string_view WithoutSpacesAround(std::string_view text) {
 // No name has a backslash, so a shell's rules apply to a text with one.
 std::string UnquotedIfWhole(std::string_view text) {
   const bool is_quoted = (text.starts_with('\'') && text.ends_with('\'')) ||
-                         (text.starts_with('"') && text.ends_with('"')) ||
-                         text.find('\\') != std::string_view::npos;
+                         (text.starts_with('"') && text.ends_with('"')) || text.contains('\\');
   const Result<std::vector<std::string>> words = SplitCommand(text);
   return is_quoted && words && words->size() == 1 ? words->front() : std::string(text);
 }

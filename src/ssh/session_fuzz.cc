@@ -55,7 +55,7 @@ std::string AnswerTo(std::string_view target, const Headers& headers) {
   if (target.starts_with("/no")) {
     return R"({"error":{"message":"forbidden"}})";
   }
-  if (target.find('?') == std::string_view::npos) {
+  if (!target.contains('?')) {
     return "000cshallow\n00000008NAK\n";
   }
   std::string answer = "000e# service=0000";

@@ -76,7 +76,7 @@ class PushOptionsTest : public ::testing::Test {
     for (const auto at =
              now.view().NewIterator(kv::Family::kState, prefix, internal::PrefixEnd(prefix));
          at->Valid(); at->Next()) {
-      copies += at->value().find(text) != std::string::npos ? 1 : 0;
+      copies += at->value().contains(text) ? 1 : 0;
     }
     return copies;
   }

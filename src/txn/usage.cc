@@ -45,8 +45,7 @@ Error QuotaRefusal(std::string_view reason) {
 }
 
 bool IsQuotaRefusal(const Error& error) {
-  return error.code() == Code::kResourceExhausted &&
-         error.message().find(kQuotaRefusalMark) != std::string::npos;
+  return error.code() == Code::kResourceExhausted && error.message().contains(kQuotaRefusalMark);
 }
 
 std::string EncodeUsage(std::uint64_t bytes) {

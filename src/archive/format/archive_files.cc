@@ -42,7 +42,7 @@ Result<ArchiveFiles> ArchiveFiles::Open(const ArchivePlace& place, env::FileSyst
         QUORATE_TRY(OpenBucket(place.target, place.bucket, files, std::move(cancelled)));
     return ArchiveFiles(std::move(bucket), std::move(cipher));
   }
-  if (place.target.find("://") != std::string::npos) {
+  if (place.target.contains("://")) {
     return Error(Code::kInvalidArgument,
                  fmt::format("{}: an archive is in a folder, or in a bucket (s3://BUCKET/PREFIX)",
                              place.target));

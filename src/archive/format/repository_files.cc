@@ -105,7 +105,7 @@ Result<Segment> ReadFirstSegment(const ArchiveFiles& files, PartitionId partitio
 
 Status ReadPack(const ArchiveFiles& files, const SharedPack& pack,
                 const ArchiveFiles::Append& sink) {
-  if (!pack.path.starts_with("repositories/") || pack.path.find("..") != std::string::npos) {
+  if (!pack.path.starts_with("repositories/") || pack.path.contains("..")) {
     return Damaged(pack.path, "no pack has such a name");
   }
   Sha256Hasher hasher;

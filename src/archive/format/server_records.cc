@@ -45,7 +45,7 @@ bool HasHookPosition(std::string_view key, std::string_view value) {
     const Result<access::Script> script = access::DecodeScript(value);
     return script && script->epoch != 0;
   }
-  return key.starts_with("archived/") && value.find(" webhook/") != std::string_view::npos;
+  return key.starts_with("archived/") && value.contains(" webhook/");
 }
 
 int FormatOfRecord(std::string_view key, std::string_view value) {

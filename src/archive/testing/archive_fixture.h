@@ -110,9 +110,8 @@ class ArchiveFixture : public ::testing::Test {
   }
   bool Fails(const std::string& text) {
     return Eventually([&] {
-      return std::ranges::any_of(archiver_->Describe().failing, [&](const auto& one) {
-        return one.second.find(text) != std::string::npos;
-      });
+      return std::ranges::any_of(archiver_->Describe().failing,
+                                 [&](const auto& one) { return one.second.contains(text); });
     });
   }
 

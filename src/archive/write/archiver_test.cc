@@ -38,7 +38,7 @@ class WatchedFiles : public env::FileSystemWrapper {
       : FileSystemWrapper(below), folder_(std::move(folder)), on_file_(std::move(on_file)) {}
 
   Result<std::unique_ptr<env::WritableFile>> NewFile(const std::string& path) override {
-    if (path.find(folder_) != std::string::npos) {
+    if (path.contains(folder_)) {
       on_file_();
     }
     return below().NewFile(path);
@@ -293,7 +293,7 @@ class SegmentReads final : public env::FileSystemWrapper {
   Result<std::string> ReadRange(const std::string& path, std::uint64_t offset,
                                 std::size_t size_max) override {
     Result<std::string> piece = below().ReadRange(path, offset, size_max);
-    if (path.find("/repositories/") != std::string::npos && piece && piece->size() < size_max) {
+    if (path.contains("/repositories/") && piece && piece->size() < size_max) {
       has_ended = true;
     }
     return piece;

@@ -654,8 +654,7 @@ class ExpiryJobTest : public ExpiryTest {
   }
   bool IsOverdue() {
     EXPECT_TRUE(job_->SetMetric());
-    return world_.metrics.Render().find("quorate_job_overdue_seconds{kind=expiry} 0\n") ==
-           std::string::npos;
+    return !world_.metrics.Render().contains("quorate_job_overdue_seconds{kind=expiry} 0\n");
   }
 
   struct Uptime final : env::Clock {

@@ -244,7 +244,7 @@ Result<ApiClient::Answer> ApiClient::Send(std::string_view method, std::string_v
                                           const Upload* upload) {
   // libcurl would resolve such a segment, and so ask for another resource.
   const std::string path = std::string(target.substr(0, target.find('?'))) + "/";
-  if (path.find("/./") != std::string::npos || path.find("/../") != std::string::npos) {
+  if (path.contains("/./") || path.contains("/../")) {
     return Error(Code::kInvalidArgument, "'.' and '..' are not valid names");
   }
   http_client::Request request{

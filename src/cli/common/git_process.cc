@@ -50,7 +50,7 @@ std::vector<std::string> EnvironmentWith(const std::vector<std::string>& changes
   };
   std::vector<std::string> all;
   for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (std::ranges::find(changes, name(*variable), name) == changes.end()) {
+    if (!std::ranges::contains(changes, name(*variable), name)) {
       all.emplace_back(*variable);
     }
   }

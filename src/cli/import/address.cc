@@ -23,7 +23,7 @@ SourceAddress SourceAddress::Parse(std::string_view given) {
   const git::RemoteUrl url = git::ParseRemoteUrl(given);
   // People paste passwords with a slash. The text before that slash is no HOST:PORT, and the last '@' ends the password.
   const bool is_cut = url.user_info.empty() && !url.port && !url.authority.starts_with('[') &&
-                      url.authority.find(':') != std::string_view::npos;
+                      url.authority.contains(':');
   const std::size_t at = is_cut ? given.rfind('@') : begin + url.user_info.size();
   if (at == std::string_view::npos || at <= begin) {
     return address;

@@ -69,8 +69,7 @@ Result<std::string> Destination::Classify(Result<std::string> answer) const {
   const Code code = answer.error().code();
   const bool passes =
       IsTransient(code) || code == Code::kDeadlineExceeded ||
-      (code == Code::kInternal &&
-       std::ranges::find(kTransientStatuses, client_.last_status()) != kTransientStatuses.end());
+      (code == Code::kInternal && std::ranges::contains(kTransientStatuses, client_.last_status()));
   if (passes || client_.last_status() == kHttpTooLarge) {
     return Error(passes ? Code::kUnavailable : Code::kResourceExhausted, answer.error().message());
   }

@@ -98,7 +98,7 @@ std::vector<fs::path> GitFolder::ObjectFolders() const {
     for (std::string line; std::getline(alternates, line);) {
       std::error_code gone;
       const fs::path other = fs::canonical(folders[i] / line, gone);
-      if (!gone && !line.empty() && std::ranges::find(folders, other) == folders.end()) {
+      if (!gone && !line.empty() && !std::ranges::contains(folders, other)) {
         folders.push_back(other);
       }
     }

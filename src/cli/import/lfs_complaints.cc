@@ -28,9 +28,7 @@ bool IsLfsChatter(std::string_view line) {
 
 bool NamesAnLfsFile(std::string_view line) {
   constexpr int kIdDigits = 64;
-  const auto is_among = [](char c, std::string_view digits) {
-    return digits.find(c) != std::string_view::npos;
-  };
+  const auto is_among = [](char c, std::string_view digits) { return digits.contains(c); };
   return !line.starts_with(kLfsBatchFailure) &&
          std::search_n(line.begin(), line.end(), kIdDigits, std::string_view("0123456789abcdef"),
                        is_among) != line.end();
@@ -54,15 +52,15 @@ int StatusInComplaint(std::string_view complaint) {
       return status;
     }
   }
-  if (complaint.find("object not found") != std::string_view::npos) {
+  if (complaint.contains("object not found")) {
     return 404;
   }
-  return complaint.find("Not Implemented") != std::string_view::npos ? 501 : 0;
+  return complaint.contains("Not Implemented") ? 501 : 0;
 }
 
 // git-lfs writes its summary only if it has got as far as the transfers.
 LfsComplaints::LfsComplaints(std::string_view errors)
-    : is_general_(!errors.empty() && errors.find(kLfsFetchSummary) == std::string_view::npos) {
+    : is_general_(!errors.empty() && !errors.contains(kLfsFetchSummary)) {
   constexpr std::size_t kLinesMax = 2000;
   for (const std::string_view line : Pieces(errors)) {
     is_general_ = is_general_ || JudgeLfsComplaint(line) == git::LfsFault::kServerFails;
@@ -77,9 +75,8 @@ LfsComplaints::LfsComplaints(std::string_view errors)
 std::string LfsComplaints::About(std::string_view id) const {
   constexpr std::size_t kComplaintBytesMax = 1000;
   std::vector<std::string> lines;
-  std::ranges::copy_if(of_files_, std::back_inserter(lines), [id](const std::string& line) {
-    return line.find(id) != std::string::npos;
-  });
+  std::ranges::copy_if(of_files_, std::back_inserter(lines),
+                       [id](const std::string& line) { return line.contains(id); });
   if (lines.empty() || is_general_) {
     lines.insert(lines.end(), others_.begin(), others_.end());
   }

@@ -113,7 +113,7 @@ Result<std::map<std::string, std::string>> ParseImportAnswer(std::string_view an
                        std::string(line.substr(end + 1)) + said);
     }
   }
-  if (messages.find(git::kImportRetryHint) != std::string::npos) {
+  if (messages.contains(git::kImportRetryHint)) {
     return Error(Code::kUnavailable, unpacked != "ok" || refusals.empty()
                                          ? std::string(unpacked)
                                          : refusals.begin()->second);

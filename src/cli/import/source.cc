@@ -119,7 +119,7 @@ void NoteSettings(ImportSource& source) {
     const bool is_description =
         name == kDescriptionVariable && AsDescription(value) == source.description;
     if (!IsUsualSetting(name) && !IsHideVariable(name) && !is_description) {
-      const bool has_url = name.find("://") != std::string::npos;
+      const bool has_url = name.contains("://");
       names.insert(has_url ? name.substr(0, name.find('.')) + ".*" + name.substr(name.rfind('.'))
                            : name);
     }
@@ -196,8 +196,7 @@ std::vector<SourceAddress> LfsServersIn(const GitConfig& config) {
 }
 
 void AddLfsServer(ImportSource& source, const SourceAddress& server) {
-  if (std::ranges::find(source.lfs_servers, server.text, &SourceAddress::text) ==
-      source.lfs_servers.end()) {
+  if (!std::ranges::contains(source.lfs_servers, server.text, &SourceAddress::text)) {
     source.lfs_servers.push_back(server);
   }
 }

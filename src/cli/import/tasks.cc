@@ -66,10 +66,10 @@ std::string FieldOfList(std::string_view text) {
 
 std::string FaultOfListLine(const std::string& source, const std::string& name) {
   std::error_code unknown;
-  if (name.empty() && source.find(' ') != std::string::npos && !fs::exists(source, unknown)) {
+  if (name.empty() && source.contains(' ') && !fs::exists(source, unknown)) {
     return "a tab, not a space, must separate the source from the name";
   }
-  return name.find(" # ") == std::string::npos ? "" : "a comment needs a line of its own";
+  return !name.contains(" # ") ? "" : "a comment needs a line of its own";
 }
 
 bool IsAtOrBelow(const fs::path& path, const fs::path& folder) {
@@ -172,7 +172,7 @@ std::vector<ImportTask> TasksOfSource(std::string_view source, std::string_view 
 
 Result<std::vector<ImportTask>> TasksOfList(std::string_view list, std::string_view prefix) {
   constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
-  if (list.find('\0') != std::string_view::npos) {
+  if (list.contains('\0')) {
     return Error(Code::kInvalidArgument,
                  "the list is not UTF-8 text; save it as UTF-8, not UTF-16");
   }

@@ -29,7 +29,7 @@ Result<std::string> ReadMirrorCredential(const std::string& path, bool is_new) {
   if (KeyFileText(file).find("PRIVATE KEY") != std::string::npos) {
     return Error(Code::kInvalidArgument, path + " is a key for SSH; give it with --private-key");
   }
-  const bool has_password = file.find(':') != std::string::npos;
+  const bool has_password = file.contains(':');
   const std::vector<std::string> lines =
       SecretLines(file, has_password ? Blanks::kAscii : Blanks::kUnicode);
   if (lines.empty() && is_new) {
@@ -53,7 +53,7 @@ Result<std::string> ReadHostKeys(const std::string& key_or_path) {
 
 Result<std::string> ReadPrivateKeyOfMirror(const std::string& path) {
   // The usual error would quote the path.
-  if (path.find("PRIVATE KEY") != std::string::npos) {
+  if (path.contains("PRIVATE KEY")) {
     return Error(Code::kInvalidArgument,
                  "--private-key takes the name of a file, or - for standard input");
   }

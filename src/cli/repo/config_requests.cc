@@ -22,8 +22,7 @@ Result<Json> AskForVariables(ApiClient& client, std::string_view method, const s
     target += (is_prefix ? "&" : "?") + query;
   }
   Result<Json> answer = Ask(client, method, target, body);
-  if (answer || client.last_status() != kNotFound || is_prefix ||
-      scope.find('/') != std::string::npos) {
+  if (answer || client.last_status() != kNotFound || is_prefix || scope.contains('/')) {
     return answer;
   }
   return Error(answer.error().code(), fmt::format("{}. For the repositories below it, write {}/",

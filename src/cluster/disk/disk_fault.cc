@@ -51,7 +51,7 @@ std::string RemedyFor(const DiskFault& fault, const std::string& data, bool can_
 bool DiskFault::IsOfProcess() const {
   constexpr std::array kErrors = {EACCES, EPERM, EROFS, EMFILE, ENFILE, ENOMEM};
   return std::ranges::any_of(kErrors, [this](int error) {
-    return what.find(": " + std::generic_category().message(error)) != std::string::npos;
+    return what.contains(": " + std::generic_category().message(error));
   });
 }
 

@@ -38,7 +38,7 @@ Status ObjectTasks::Share(Repository& origin, Lsn lsn, Repository& fork) {
       OnAll(fork, NodesBut(deps_.self, group.voters, group.learners), internal::kShareObjects,
             request, CountDispensable(group),
             [&] { return ShareHere(origin.partition(), lsn, fork.partition()); });
-  const bool here = std::ranges::find(failed, deps_.self) == failed.end();
+  const bool here = !std::ranges::contains(failed, deps_.self);
   return here && failed.size() <= CountDispensable(group)
              ? Ok()
              : Status(Error(Code::kUnavailable,

@@ -32,7 +32,7 @@ using std::chrono::hours;
 class ThrowingLauncher final : public env::ChildLauncher {
  public:
   Result<std::unique_ptr<env::Child>> Launch(const env::ChildOptions& options) override {
-    if (options.directory.find("/partitions/" + std::to_string(bad) + "/") != std::string::npos) {
+    if (options.directory.contains("/partitions/" + std::to_string(bad) + "/")) {
       throw std::length_error("odd content");
     }
     return real_.Launch(options);

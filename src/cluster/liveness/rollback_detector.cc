@@ -109,7 +109,7 @@ Status RollbackDetector::NoteRejoins(std::vector<std::string> addresses) {
   // The node may have become this one just now, and not have removed the former one yet.
   std::vector<NodeId> before = records_.rejoining().value_or(Rejoining()).before;
   const NodeId node = records_.identity()->node;
-  if (std::ranges::find(before, node) == before.end()) {
+  if (!std::ranges::contains(before, node)) {
     before.push_back(node);
   }
   return records_.SaveRejoining(

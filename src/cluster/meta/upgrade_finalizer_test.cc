@@ -93,7 +93,7 @@ class UpgradeFinalizerTest : public ClusterTest {
   static bool FinalizeSays(World& node, const std::string& text) {
     const Result<FinalizeReport> done = node.node->admin().Finalize();
     return !done && done.error().code() == Code::kUnavailable &&
-           done.error().message().find(text) != std::string::npos;
+           done.error().message().contains(text);
   }
 };
 

@@ -47,8 +47,7 @@ struct SurveyedGroup {
   bool leader_stays = false;  // True if Balancer must not move the group's leadership.
 
   bool HasMember(NodeId node) const {
-    return std::ranges::find(voters, node) != voters.end() ||
-           std::ranges::find(learners, node) != learners.end();
+    return std::ranges::contains(voters, node) || std::ranges::contains(learners, node);
   }
 };
 

@@ -379,7 +379,7 @@ TEST(BalancePlanTest, AMoveWaitsWhileAMemberIsAway) {
   GroupState& group = cluster.groups().front();
   const std::vector<ReplicaId> before = group.members.voters;
   NodeId free{1};
-  while (std::ranges::find(before, free, NodeOf) != before.end()) {
+  while (std::ranges::contains(before, free, NodeOf)) {
     free = free.Next();
   }
   cluster.Kill(NodeOf(before.back()));

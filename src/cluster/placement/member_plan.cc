@@ -62,7 +62,7 @@ std::optional<NodeId> ChooseByZone(const std::vector<NodeId>& nodes,
 }
 
 bool Has(const std::vector<NodeId>& nodes, ReplicaId replica) {
-  return std::ranges::find(nodes, NodeOf(replica)) != nodes.end();
+  return std::ranges::contains(nodes, NodeOf(replica));
 }
 
 // The engine continues probing a member whose copy has the last entry, until there is another one.
@@ -125,9 +125,7 @@ View ViewOf(const GroupState& group, const NodesForReplicas& nodes) {
   const auto is_unwanted = [&view](ReplicaId replica) {
     return Has(view.nodes.gone, replica) || Has(view.nodes.leaving, replica);
   };
-  const auto votes = [&voters](NodeId node) {
-    return std::ranges::find(voters, node, NodeOf) != voters.end();
-  };
+  const auto votes = [&voters](NodeId node) { return std::ranges::contains(voters, node, NodeOf); };
   const auto is_other = [&group](ReplicaId voter) { return NodeOf(voter) != group.move->from; };
   if (!group.move || group.partition == kMetaPartition || voters.size() < nodes.replicas ||
       voters.size() > nodes.replicas + 1 ||

@@ -20,7 +20,7 @@ bool HasEnded(const SurveyedGroup& group, const MemberMove& move, std::size_t re
 bool CanMove(const SurveyedGroup& group, const MemberMove& move,
              const std::vector<BalancedNode>& nodes) {
   const auto runs = [&nodes](NodeId node) {
-    return std::ranges::find(nodes, node, &BalancedNode::node) != nodes.end();
+    return std::ranges::contains(nodes, node, &BalancedNode::node);
   };
   const auto target = std::ranges::find(nodes, move.to, &BalancedNode::node);
   return target != nodes.end() && !target->is_full && !target->takes_over &&

@@ -25,7 +25,7 @@ constexpr int kPausePerSurvey = 20;  // Surveying many groups takes long.
 
 bool IsNameOfNode(std::string_view address) {
   const Result<HostPort> parsed = ParseHostPort(address);
-  return parsed && !parsed->IsLoopback() && parsed->host.find(':') == std::string::npos &&
+  return parsed && !parsed->IsLoopback() && !parsed->host.contains(':') &&
          parsed->host.find_first_not_of("0123456789.") != std::string::npos;
 }
 

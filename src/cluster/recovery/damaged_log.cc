@@ -17,7 +17,7 @@ namespace {
 
 // Two other voters have each entry that this one acknowledged, or this one does not vote.
 bool IsSafeWithoutThisNode(const ReplicaSummary& replica) {
-  const bool votes = std::ranges::find(replica.voters, replica.replica) != replica.voters.end();
+  const bool votes = std::ranges::contains(replica.voters, replica.replica);
   return replica.damage.empty() && !replica.voters.empty() &&
          (!votes || replica.voters.size() >= kDefaultReplicas);
 }

@@ -436,8 +436,7 @@ TEST(CallBytesTest, EveryTypeWithFieldsIsPinned) {
   for (const std::string& type : types) {
     const std::size_t begin = type.rfind(':') + 1;  // 0 without a namespace.
     const std::string name = type.substr(begin, type.size() - begin - 1);
-    EXPECT_TRUE(name == "StrongId<Tag>" || pins.find(name) != std::string::npos)
-        << name << ": pin its bytes";
+    EXPECT_TRUE(name == "StrongId<Tag>" || pins.contains(name)) << name << ": pin its bytes";
   }
 }
 

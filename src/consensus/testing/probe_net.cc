@@ -106,7 +106,7 @@ Result<Position> ProbeNet::Change(std::uint64_t id, std::vector<ConfChange::Sing
 
 bool ProbeNet::Applied(std::uint64_t id, std::string_view command) {
   const std::string all = ";" + at(id).disk().state;
-  return all.find(";" + std::string(command) + ";") != std::string::npos;
+  return all.contains(";" + std::string(command) + ";");
 }
 
 ConfChange::Single AddVoter(std::uint64_t id) {

@@ -121,7 +121,7 @@ void PrometheusMetrics::RemoveGauge(const std::string& name, const Labels& label
 std::string PrometheusMetrics::Render() const {
   std::vector<prometheus::MetricFamily> families = impl_->registry.Collect();
   std::erase_if(families, [this](const prometheus::MetricFamily& family) {
-    return std::ranges::find(impl_->hidden, family.name) != impl_->hidden.end();
+    return std::ranges::contains(impl_->hidden, family.name);
   });
   return prometheus::TextSerializer().Serialize(families);
 }

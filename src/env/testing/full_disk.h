@@ -40,7 +40,7 @@ class FullDisk final : public FileSystemWrapper {
  private:
   Status Check(const std::string& path) const {
     const std::lock_guard lock(mutex_);
-    if (full_ && path.find(part_) != std::string::npos) {
+    if (full_ && path.contains(part_)) {
       return Error(Code::kResourceExhausted, "write " + path + ": no space left");
     }
     return Ok();

@@ -43,9 +43,8 @@ std::vector<std::string> RecordingLogger::lines() const {
 
 int RecordingLogger::Count(std::string_view text) const {
   const std::lock_guard lock(mutex_);
-  return static_cast<int>(std::count_if(lines_.begin(), lines_.end(), [&](const std::string& line) {
-    return line.find(text) != std::string::npos;
-  }));
+  return static_cast<int>(std::count_if(
+      lines_.begin(), lines_.end(), [&](const std::string& line) { return line.contains(text); }));
 }
 
 }  // namespace quorate::env

@@ -164,7 +164,7 @@ class ExportFixture : public archive::OneRepositoryFixture, public Reporter {
     Ids lacking;
     for (const Ids& ids : {chain.commits, chain.trees, chain.blobs}) {
       std::ranges::copy_if(ids, std::back_inserter(lacking), [&listed](const git::ObjectId& id) {
-        return listed.find(id.ToHex()) == std::string::npos;
+        return !listed.contains(id.ToHex());
       });
     }
     return lacking;

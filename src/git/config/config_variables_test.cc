@@ -32,11 +32,11 @@ std::vector<std::string> NamesThatGitKnows() {
   std::vector<std::string> names;
   for (std::string line; std::getline(lines, line);) {
     std::replace(line.begin(), line.end(), '*', 'x');
-    while (line.find('<') != std::string::npos && line.find('>') != std::string::npos) {
+    while (line.contains('<') && line.contains('>')) {
       line.replace(line.find('<'), line.find('>') - line.find('<') + 1, "x");
     }
     const std::optional<std::string> name = CanonicalConfigName(line);
-    if (name && line.find(' ') == std::string::npos) {
+    if (name && !line.contains(' ')) {
       names.push_back(*name);
     }
   }
@@ -71,7 +71,7 @@ TEST(ConfigVariablesTest, EachVariableThatGitKnowsIsObeyedAndDocumentedOrRefused
     // Git 2.39 lacks the second section, so earlier releases have stored its variables.
     if (name.starts_with("gitweb.") || name.starts_with("bitmappseudomerge.")) {
       EXPECT_EQ(refusal, "") << name;
-    } else if (refusal.find(" must be ") == std::string::npos) {
+    } else if (!refusal.contains(" must be ")) {
       EXPECT_NE(refusal.find(" cannot be set: "), std::string::npos) << name;
       EXPECT_FALSE(documented.contains(name)) << name;
     } else if (!name.starts_with("receive.fsck.") && !name.starts_with("uploadpackfilter.x.")) {

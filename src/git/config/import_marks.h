@@ -24,12 +24,12 @@ inline constexpr std::string_view kImportUncheckedOption = "quorate.import.unche
 inline constexpr std::string_view kImportRetryHint = "hint: the same push may succeed later\n";
 
 inline bool IsImport(const std::vector<std::string>& push_options) {
-  return std::ranges::find(push_options, kImportOption) != push_options.end();
+  return std::ranges::contains(push_options, kImportOption);
 }
 
 // Whether the push ran no scripts and rules, and causes no webhooks.
 inline bool IsUncheckedImport(const std::vector<std::string>& push_options) {
-  return std::ranges::find(push_options, kImportUncheckedOption) != push_options.end();
+  return std::ranges::contains(push_options, kImportUncheckedOption);
 }
 
 }  // namespace quorate::git

@@ -54,7 +54,7 @@ class ConfigFileParser {
   std::string TakeName(std::string_view punctuation) {
     std::string name;
     while (!rest_.empty() && (std::isalnum(static_cast<unsigned char>(rest_.front())) != 0 ||
-                              punctuation.find(rest_.front()) != std::string_view::npos)) {
+                              punctuation.contains(rest_.front()))) {
       name += static_cast<char>(std::tolower(static_cast<unsigned char>(Take())));
     }
     return name;

@@ -45,7 +45,7 @@ std::optional<std::string> CanonicalConfigName(std::string_view name) {
 }
 
 bool IsConfigValue(std::string_view value) {
-  return value.size() <= kConfigValueBytesMax && value.find('\0') == std::string_view::npos;
+  return value.size() <= kConfigValueBytesMax && !value.contains('\0');
 }
 
 std::string RenderConfigEntries(const std::vector<ConfigEntry>& entries, bool for_scripts) {

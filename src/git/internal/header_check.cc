@@ -113,8 +113,7 @@ bool IsCommitRefused(std::string_view content, const ParsedCommit& commit, Flaws
   if (IsIdentityRefused(rest, flaws)) {
     return true;
   }
-  return content.find('\0') != std::string_view::npos &&
-         flaws.Found("nulInCommit", "NUL byte in the commit object body");
+  return content.contains('\0') && flaws.Found("nulInCommit", "NUL byte in the commit object body");
 }
 
 bool IsTagRefused(std::string_view content, const ParsedTag& tag, Flaws& flaws) {

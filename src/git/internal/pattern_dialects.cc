@@ -202,7 +202,7 @@ void AppendForRegcomp(char32_t character, std::string& text) {
 }
 
 bool IsAmong(char32_t character, std::string_view ascii) {
-  return character < 0x80 && ascii.find(static_cast<char>(character)) != std::string_view::npos;
+  return character < 0x80 && ascii.contains(static_cast<char>(character));
 }
 
 void AppendSetForRegcomp(const PatternToken& set, std::string& text) {

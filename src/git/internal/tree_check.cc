@@ -85,7 +85,7 @@ class OrderCheck {
 bool HasUsualMode(const TreeEntry& entry) {
   constexpr std::array<std::uint32_t, 5> kUsual = {kRegularMode | 0755, kRegularMode | 0644,
                                                    kLinkMode, kDirectoryMode, kSubmoduleMode};
-  return std::ranges::find(kUsual, entry.mode & 0xffff) != kUsual.end();
+  return std::ranges::contains(kUsual, entry.mode & 0xffff);
 }
 
 // Files with settings must not be links, because Git would read the target of the link.
@@ -125,8 +125,8 @@ bool IsTreeRefused(const std::vector<TreeEntry>& entries, Flaws& flaws) {
   const auto any = [&entries](auto is) { return std::ranges::any_of(entries, is); };
   check(any([](const TreeEntry& e) { return e.id.IsZero(); }), "nullSha1",
         "contains entries pointing to null sha1");
-  check(any([](const TreeEntry& e) { return e.name.find('/') != std::string_view::npos; }),
-        "fullPathname", "contains full pathnames");
+  check(any([](const TreeEntry& e) { return e.name.contains('/'); }), "fullPathname",
+        "contains full pathnames");
   check(any([](const TreeEntry& e) { return e.name == "."; }), "hasDot", "contains '.'");
   check(any([](const TreeEntry& e) { return e.name == ".."; }), "hasDotdot", "contains '..'");
   check(any([](const TreeEntry& e) { return IsDotGit(e.name); }), "hasDotgit", "contains '.git'");

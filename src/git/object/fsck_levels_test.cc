@@ -29,8 +29,7 @@ TEST(FsckLevelsTest, TheTableHasEveryMessageOfTheInstalledGit) {
   const std::vector<std::string> ids = IdsOfTheInstalledGit();
   ASSERT_GT(ids.size(), 50U);
   for (const std::string& id : ids) {
-    const bool known =
-        std::ranges::find(kFsckMessages, id, &FsckMessage::id) != kFsckMessages.end();
+    const bool known = std::ranges::contains(kFsckMessages, id, &FsckMessage::id);
     // Git 2.39 lacks these, so IndexPack switches them off.
     const bool is_later = id == "largePathname" || id == "badRefName" || id == "badRefFiletype";
     EXPECT_TRUE(known || is_later || id == "skipList") << "the table in fsck_levels.h lacks " << id;

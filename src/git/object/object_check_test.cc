@@ -59,9 +59,8 @@ class ObjectCheckTest : public ::testing::TestWithParam<ObjectFormat> {
         EXPECT_EQ(checked.error().code(), Code::kInvalidArgument);
         EXPECT_EQ(checked.error().message().substr(0, start.size()), start);
         // Some are so broken that git fails before its own checks.
-        const bool same =
-            validated.err.find(": " + std::string(item.msgid) + ": ") != std::string::npos;
-        const bool unparsed = validated.err.find("could not be parsed") != std::string::npos;
+        const bool same = validated.err.contains(": " + std::string(item.msgid) + ": ");
+        const bool unparsed = validated.err.contains("could not be parsed");
         EXPECT_TRUE(same || unparsed) << validated.err;
         const std::string hex = id.ToHex();
         ASSERT_EQ(

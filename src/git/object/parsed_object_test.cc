@@ -137,7 +137,7 @@ TEST_P(OddObjectTest, Commits) {
     const std::string theirs = shown.out.substr(shown.out.find('\n') + 1);
     EXPECT_EQ(ours, theirs.substr(0, ours.size()));
     // Versions of Git differ for a commit without an empty line, and for a date after several '>'.
-    if (content.find("\n\n") != std::string::npos) {
+    if (content.contains("\n\n")) {
       EXPECT_EQ(fmt::format("{}{}|\n", ours, commit->Message()), theirs);
       EXPECT_TRUE(std::ranges::count(committer, '>') != 1 ||
                   commit->Date() == std::stoull(shown.out))

@@ -12,7 +12,7 @@ std::vector<std::string_view> AdmissibleFlawsIn(std::string_view refusal) {
   std::vector<std::string_view> ids;
   for (const FsckMessage& flaw : kFsckMessages) {
     if (flaw.kind != FsckKind::kUnreadable &&
-        refusal.find(std::string(" ").append(flaw.id).append(": ")) != std::string_view::npos) {
+        refusal.contains(std::string(" ").append(flaw.id).append(": "))) {
       ids.push_back(flaw.id);
     }
   }

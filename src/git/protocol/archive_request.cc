@@ -28,7 +28,7 @@ Status CheckArchiveRequest(std::string_view request) {
       return Ok();
     }
     std::string_view word = packet ? WithoutNewline(packet->payload) : "";
-    if (!TakePrefix(word, "argument ") || word.find('\0') != std::string_view::npos) {
+    if (!TakePrefix(word, "argument ") || word.contains('\0')) {
       return Error(Code::kInvalidArgument, "malformed request of git archive");
     }
     // Also after "--", which Git may take for the value of an option.

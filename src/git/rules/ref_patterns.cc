@@ -85,7 +85,7 @@ std::string FindLikelyPattern(const std::string& typed, const ListRefNames& list
 
 std::optional<std::string> WarningForMatchingPattern(const std::string& typed,
                                                      const ListRefNames& list) {
-  if (typed.find("**/") != std::string::npos) {
+  if (typed.contains("**/")) {
     std::string plain = typed;
     ReplaceEach(plain, "**/*", "*");
     ReplaceEach(plain, "**/", "*");

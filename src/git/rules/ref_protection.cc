@@ -145,7 +145,7 @@ Result<std::string> ValidateProtection(
   const auto may = [&is_among](RefProtection::Holders holders) {
     // A stored user may have this name, although a new one cannot.
     std::erase_if(holders, [](const auto& holder) { return holder.name == kNobody; });
-    return std::ranges::find(holders, kWriters, &RefProtection::Holder::name) != holders.end() ||
+    return std::ranges::contains(holders, kWriters, &RefProtection::Holder::name) ||
            is_among(holders);
   };
   for (const RefProtection& rule : protections) {

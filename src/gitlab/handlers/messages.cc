@@ -63,7 +63,7 @@ Status CheckRevision(std::string_view revision, RevisionForms allowed) {
   if (name.empty() && !allowed.empty) {
     return Invalid("empty revision");
   }
-  if (revision.starts_with('-') || revision.find('\0') != std::string_view::npos ||
+  if (revision.starts_with('-') || revision.contains('\0') ||
       name.find_first_of(" \t\n\r:\\") != std::string_view::npos) {
     return Invalid(fmt::format(
         "invalid revision '{}': it begins with a dash, or has a blank, a colon, a backslash or NUL",

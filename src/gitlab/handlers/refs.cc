@@ -23,7 +23,7 @@ using SortKey = query::RefOrder::Key;
 Status CheckExcluded(const google::protobuf::RepeatedPtrField<std::string>& patterns,
                      std::string_view prefix) {
   for (const std::string& pattern : patterns) {
-    if (!pattern.starts_with(prefix) || pattern.find('\0') != std::string::npos) {
+    if (!pattern.starts_with(prefix) || pattern.contains('\0')) {
       return Invalid(
           fmt::format("an exclude pattern must start with \"{}\", and have no NUL", prefix));
     }

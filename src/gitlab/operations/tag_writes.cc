@@ -47,9 +47,7 @@ Status UserCreateTag(Context& context, const gitaly::UserCreateTagRequest& reque
                            {request.has_user(), "user"},
                            {!request.target_revision().empty(), "target revision"}}));
   QUORATE_TRY(CheckRevision(request.tag_name()));
-  QUORATE_TRY(request.message().find('\0') == std::string::npos
-                  ? Ok()
-                  : Invalid("tag message contains NUL byte"));
+  QUORATE_TRY(!request.message().contains('\0') ? Ok() : Invalid("tag message contains NUL byte"));
   const auto operation = QUORATE_TRY(Operation::Begin(context, request));
   gitaly::UserCreateTagResponse response;
   const ObjectId value = QUORATE_TRY(MakeTag(*operation, request, *response.mutable_tag()));

@@ -130,9 +130,7 @@ Status AddToRewrite(const gitaly::RewriteHistoryRequest& request,
     options.blobs += QUORATE_TRY(ParseId(git::ObjectFormat::kSha1, hex)).ToHex() + "\n";
   }
   for (const std::string& pattern : request.redactions()) {
-    QUORATE_TRY(pattern.find('\n') != std::string::npos
-                    ? Invalid("redaction pattern contains newline")
-                    : Ok());
+    QUORATE_TRY(pattern.contains('\n') ? Invalid("redaction pattern contains newline") : Ok());
     options.redactions += pattern + "\n";
   }
   return options.blobs.size() + options.redactions.size() > kBytesMax

@@ -52,17 +52,16 @@ class OpenPgpKey final : public SigningKey {
   // The certificate names each subkey that signs, as the issuer of its own binding.
   bool IsNamedIn(std::string_view signature) const override {
     constexpr std::string_view kIssuerFollows = "\x09\x10";
-    if (signature.size() > kOpenPgpBytesMax || signature.find('\0') != std::string_view::npos) {
+    if (signature.size() > kOpenPgpBytesMax || signature.contains('\0')) {
       return false;
     }
     const std::string packets = RemoveArmour(signature, "PGP SIGNATURE").value_or("");
     for (std::size_t at = 0; (at = packets.find(kIssuerFollows, at)) != std::string::npos; ++at) {
-      if (certificate_packets_.find(packets.substr(at + kIssuerFollows.size(), kIdBytes)) !=
-          std::string::npos) {
+      if (certificate_packets_.contains(packets.substr(at + kIssuerFollows.size(), kIdBytes))) {
         return true;
       }
     }
-    return packets.find(fingerprint_.substr(fingerprint_.size() - kIdBytes)) != std::string::npos;
+    return packets.contains(fingerprint_.substr(fingerprint_.size() - kIdBytes));
   }
 
   Result<bool> Verify(std::string_view signature, std::string_view text) const override {

@@ -9,9 +9,7 @@ namespace quorate::gitlab {
 Result<std::shared_ptr<const SigningKey>> LoadSigningKey(std::string_view file,
                                                          env::ChildLauncher& children,
                                                          const std::string& path_variable) {
-  const auto has = [file](std::string_view text) {
-    return file.find(text) != std::string_view::npos;
-  };
+  const auto has = [file](std::string_view text) { return file.contains(text); };
   if (has("-----BEGIN OPENSSH PRIVATE KEY-----")) {
     return LoadSshKey(file);
   }

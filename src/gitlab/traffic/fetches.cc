@@ -41,7 +41,7 @@ class Negotiation {
     figures_.set_wants(figures_.wants() + (line.starts_with("want ") ? 1 : 0));
     figures_.set_haves(figures_.haves() + (line.starts_with("have ") ? 1 : 0));
     figures_.set_shallows(figures_.shallows() + (line.starts_with("shallow ") ? 1 : 0));
-    if (git::TakePrefix(line, "deepen") && line.find(' ') != std::string_view::npos) {
+    if (git::TakePrefix(line, "deepen") && line.contains(' ')) {
       figures_.set_deepen(git::SanitizedToken(line.substr(line.find(' ') + 1)));
     } else if (git::TakePrefix(line, "filter ")) {
       figures_.set_filter(git::SanitizedToken(line));

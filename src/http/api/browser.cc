@@ -158,7 +158,7 @@ Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchang
 Result<std::string> Browser::Parameter(std::string_view key, std::string_view fallback) const {
   // A malformed value must not count as a missing one.
   const std::optional<std::string> all = PercentDecode(request_.query);
-  if (!all || all->find('\0') != std::string::npos) {
+  if (!all || all->contains('\0')) {
     return Error(Code::kInvalidArgument, "the query has a malformed escape or a NUL");
   }
   std::string value = FindQueryValue(request_.query, key).value_or("");
@@ -216,7 +216,7 @@ Result<git::ObjectId> Browser::FindCommit(std::string_view revision, std::string
   if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, revision, may_name_))) {
     return *commit;
   }
-  if (!key.empty() && revision.find('+') != std::string_view::npos) {  // A search may have spaces.
+  if (!key.empty() && revision.contains('+')) {  // A search may have spaces.
     const std::string spaced = FindFormValue(request_.query, key).value_or("");
     if (const auto commit = QUORATE_TRY(service::FindVisibleCommit(repo_, spaced, may_name_))) {
       return *commit;

@@ -33,7 +33,7 @@ Result<std::string> NameIn(const JsonRequest& object, const std::string& member)
   const std::optional<std::string> escaped = QUORATE_TRY(object.Text(member + "_escaped"));
   std::optional<std::string> name =
       escaped ? PercentDecode(*escaped) : QUORATE_TRY(object.Text(member)).value_or("");
-  if (!name || name->find('\0') != std::string::npos) {
+  if (!name || name->contains('\0')) {
     return BadMember(member, "has a malformed escape or a NUL");
   }
   return *std::move(name);

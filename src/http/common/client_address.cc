@@ -19,7 +19,7 @@ std::string ClientAddress(std::string peer, std::string_view forwarded_for,
     forwarded_for = forwarded_for.substr(0, forwarded_for.find_last_not_of(kSeparators) + 1);
     const std::size_t begin = forwarded_for.find_last_of(kSeparators) + 1;
     const std::string_view hop = WithoutPort(forwarded_for.substr(begin));
-    if (hop.find('/') != std::string_view::npos || !NetworkRange::Parse(hop)) {
+    if (hop.contains('/') || !NetworkRange::Parse(hop)) {
       break;
     }
     peer = hop;

@@ -126,7 +126,7 @@ Result<JsonRequest> JsonRequest::Parse(const std::string& body,
 
 Status JsonRequest::CheckMembers(std::initializer_list<std::string_view> known) const {
   for (const auto& member : json_.items()) {
-    if (std::ranges::find(known, member.key()) == known.end()) {
+    if (!std::ranges::contains(known, member.key())) {
       return Error(Code::kInvalidArgument,
                    fmt::format("unknown member \"{}\"; there are {}{}", Printable(member.key()),
                                fmt::join(known, ", "), known.size() == 0 ? "none" : ""));

@@ -31,7 +31,7 @@ std::optional<std::string> SshBase(const HttpOptions& options, std::string_view 
   if (!web) {
     return std::nullopt;
   }
-  const bool is_ipv6 = web->host.find(':') != std::string::npos;
+  const bool is_ipv6 = web->host.contains(':');
   return fmt::format("ssh://{}@{}/", options.ssh_account,
                      is_ipv6 ? "[" + web->host + "]" : web->host);
 }

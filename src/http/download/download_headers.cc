@@ -65,7 +65,7 @@ std::string ContentDisposition(std::string_view file_name, bool is_inline) {
 
 // No tag contains a quote, so a search finds only whole ones. "W/" does not count here.
 bool ListsEntityTag(std::string_view header, std::string_view entity_tag) {
-  return header == "*" || header.find(entity_tag) != std::string_view::npos;
+  return header == "*" || header.contains(entity_tag);
 }
 
 }  // namespace quorate::http

@@ -11,8 +11,7 @@ namespace quorate::http {
 namespace {
 
 bool HasDownloadWord(std::string_view text) {
-  return text.find("/raw/") != std::string_view::npos ||
-         text.find("/archive/") != std::string_view::npos;
+  return text.contains("/raw/") || text.contains("/archive/");
 }
 
 // Takes the first `name_size` bytes for the name.

@@ -24,7 +24,7 @@ FoundUrlRevision FindRefAlongPath(query::Repo& repo, std::string name, std::stri
           QUORATE_TRY(repo.Peel(ref->id, git::ObjectType::kCommit));
       return commit ? std::optional(UrlRevision{*commit, std::string(rest), name}) : std::nullopt;
     }
-    if (rest.find('/') == std::string_view::npos) {
+    if (!rest.contains('/')) {
       break;
     }
     name.append("/").append(TakeLine(rest, '/'));

@@ -47,7 +47,7 @@ std::optional<std::string_view> FindNameBefore(std::string_view path, std::strin
 }
 
 bool IsDumbFile(std::string_view path) {
-  return path.ends_with("/HEAD") || path.find("/objects/") != std::string_view::npos;
+  return path.ends_with("/HEAD") || path.contains("/objects/");
 }
 
 std::variant<GitTarget, TargetRefusal> MakeTarget(std::string_view name,
@@ -92,7 +92,7 @@ std::variant<GitTarget, TargetRefusal> ParseGitTarget(std::string_view target) {
   if (!path) {
     return MalformedPath();
   }
-  if (*path == "/info/refs" || path->find(".git/-/") != std::string::npos) {
+  if (*path == "/info/refs" || path->contains(".git/-/")) {
     return TargetRefusal{TargetRefusal::Kind::kNotFound, std::string(kCloneUrlHint)};
   }
   if (const auto name = FindNameBefore(*path, "/info/refs")) {

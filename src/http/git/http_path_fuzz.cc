@@ -18,11 +18,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto* found = std::get_if<quorate::http::GitTarget>(&parsed)) {
     const std::string framed = "/" + found->repository + "/";
     QUORATE_CHECK(quorate::git::CheckRepositoryName(found->repository).has_value());
-    QUORATE_CHECK(framed.find("/../") == std::string::npos);
-    QUORATE_CHECK(framed.find("/./") == std::string::npos);
-    QUORATE_CHECK(framed.find("//") == std::string::npos);
-    QUORATE_CHECK(framed.find('\0') == std::string::npos);
-    QUORATE_CHECK(framed.find('\\') == std::string::npos);
+    QUORATE_CHECK(!framed.contains("/../"));
+    QUORATE_CHECK(!framed.contains("/./"));
+    QUORATE_CHECK(!framed.contains("//"));
+    QUORATE_CHECK(!framed.contains('\0'));
+    QUORATE_CHECK(!framed.contains('\\'));
     QUORATE_CHECK(!found->repository.ends_with(".git"));
   }
   if (const auto download = quorate::http::ParseDownloadPath(target)) {

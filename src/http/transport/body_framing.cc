@@ -24,7 +24,7 @@ bool IsText(char c) {
 bool IsTokenByte(char c) {
   constexpr std::string_view kMarks = "!#$%&'*+-.^_`|~";
   return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-         kMarks.find(c) != std::string_view::npos;
+         kMarks.contains(c);
 }
 
 // The size may be followed by optional whitespace, a semicolon and an extension.

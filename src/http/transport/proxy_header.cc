@@ -44,7 +44,7 @@ ProxyHeader ProxyHeaderWithClient(std::size_t size, std::string_view address, st
 std::optional<std::string> ParseProxiedAddress(std::string_view text, bool is_ipv4) {
   std::string address(is_ipv4 ? 4 : 16, '\0');
   const bool is_valid =
-      text.find('\0') == std::string_view::npos &&
+      !text.contains('\0') &&
       ::inet_pton(is_ipv4 ? AF_INET : AF_INET6, std::string(text).c_str(), address.data()) == 1;
   return is_valid ? std::optional(std::move(address)) : std::nullopt;
 }

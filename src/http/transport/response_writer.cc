@@ -57,7 +57,7 @@ ResponseWriter::ResponseWriter(net::Stream& stream, ResponseForm form, RequestBo
 std::string ResponseWriter::RenderHead(const ResponseHead& head) const {
   std::string text = fmt::format("HTTP/1.1 {} {}\r\nServer: quorate\r\nDate: {}\r\n", head.status,
                                  ReasonPhrase(head.status), HttpDate(deps_.clock.WallUnix()));
-  if (std::ranges::find(head.headers, "Cache-Control", &Header::first) == head.headers.end()) {
+  if (!std::ranges::contains(head.headers, "Cache-Control", &Header::first)) {
     text += kNeverCached;
   }
   if (!head.content_type.empty()) {

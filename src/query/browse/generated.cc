@@ -53,9 +53,8 @@ bool HasGeneratedName(std::string_view path) {
   const std::string whole = "/" + std::string(path);
   return std::ranges::any_of(
              kEndings, [&whole](std::string_view ending) { return whole.ends_with(ending); }) ||
-         std::ranges::any_of(kFolders, [&whole](std::string_view folder) {
-           return whole.find(folder) != std::string::npos;
-         });
+         std::ranges::any_of(kFolders,
+                             [&whole](std::string_view folder) { return whole.contains(folder); });
 }
 
 // In a comment, so that a text about generated files is none.
@@ -73,9 +72,8 @@ bool SaysSo(std::string_view line) {
   const std::string lower = absl::AsciiStrToLower(std::string(line));
   return begin != std::string_view::npos &&
          std::string_view("/#*-<;%").find(line[begin]) != std::string_view::npos &&
-         std::ranges::any_of(kMarks, [&lower](std::string_view mark) {
-           return lower.find(mark) != std::string::npos;
-         });
+         std::ranges::any_of(kMarks,
+                             [&lower](std::string_view mark) { return lower.contains(mark); });
 }
 
 }  // namespace

@@ -149,7 +149,7 @@ const Language* LanguageCalled(std::string name) {
 bool IsBelowAny(std::string_view path, std::initializer_list<std::string_view> folders) {
   const std::string lower = "/" + absl::AsciiStrToLower(std::string(path));
   return std::ranges::any_of(folders, [&lower](std::string_view folder) {
-    return lower.find(fmt::format("/{}/", folder)) != std::string::npos;
+    return lower.contains(fmt::format("/{}/", folder));
   });
 }
 

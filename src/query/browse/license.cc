@@ -108,7 +108,7 @@ const License* Recognize(std::string_view text) {
   const auto* const found = std::ranges::find_if(kLicenses, [&words](const License& license) {
     bool fits = true;
     for (std::string_view rest = license.phrases; fits && !rest.empty();) {
-      fits = words.find(TakeLine(rest, '|')) != std::string::npos;
+      fits = words.contains(TakeLine(rest, '|'));
     }
     return fits;
   });

@@ -38,8 +38,7 @@ std::string_view WithoutContentIdPrefix(std::string_view id) {
 }
 
 bool IsListedName(std::string_view list, std::string_view name) {
-  return name.find(' ') == std::string_view::npos &&
-         list.find(fmt::format(" {} ", name)) != std::string_view::npos;
+  return !name.contains(' ') && list.contains(fmt::format(" {} ", name));
 }
 
 std::string_view HtmlAttributeOf(const GumboElement& element, const char* name) {

@@ -176,7 +176,7 @@ bool MatchesGlob(std::string_view pattern, std::string_view text, GlobOptions op
     const std::size_t at = pattern.size() - rest.size();
     const std::optional<Element> element =
         TakeElement(rest, at == 0 || pattern[at - 1] == '/', options);
-    if (!element || ends.find(char{1}) == std::string::npos) {
+    if (!element || !ends.contains(char{1})) {
       return false;
     }
     Advance(*element, text, ends);

@@ -178,7 +178,7 @@ Status Repo::RunGit(const GitCommand& command, const Sink& output) {
   constexpr int kDied = 128;
   constexpr int kUsage = 129;
   constexpr int kKilled = 137;
-  const auto has_nul = [](const std::string& text) { return text.find('\0') != std::string::npos; };
+  const auto has_nul = [](const std::string& text) { return text.contains('\0'); };
   GitOutcome outcome{.status = kUsage, .errors = "fatal: an argument contains NUL"};
   if (std::ranges::none_of(command.arguments, has_nul)) {
     outcome = QUORATE_TRY(host_.RunGit(command, output));

@@ -114,7 +114,7 @@ bool Fits(std::string_view pattern, std::string_view path) {
   }
   pattern.remove_suffix(pattern.ends_with('/') ? 1 : 0);
   path.remove_suffix(path.ends_with('/') ? 1 : 0);
-  if (pattern.find('/') == std::string_view::npos) {
+  if (!pattern.contains('/')) {
     return MatchesGlob(pattern, path.substr(path.rfind('/') + 1));
   }
   git::TakePrefix(pattern, "/");
@@ -190,7 +190,7 @@ std::vector<std::pair<std::string, Attribute>> ParseSettings(std::string_view te
   for (std::size_t at = 0; (at = text.find_first_not_of(kSpaces, at)) != std::string_view::npos;) {
     std::string_view word = text.substr(at, text.find_first_of(kSpaces, at) - at);
     at += word.size();
-    const bool has_value = word.find('=') != std::string_view::npos;
+    const bool has_value = word.contains('=');
     const State state = git::TakePrefix(word, "-")   ? State::kUnset
                         : git::TakePrefix(word, "!") ? State::kUnspecified
                         : has_value                  ? State::kValue

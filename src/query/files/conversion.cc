@@ -71,7 +71,7 @@ Result<std::string> DecodeWorkingFile(std::string_view content, const std::strin
 
 Result<bool> NormalizesLineEnds(Conversion::LineEnds rule, std::string_view content,
                                 const std::function<Result<bool>()>& had_crlf) {
-  if (rule == Conversion::LineEnds::kKeep || content.find("\r\n") == std::string_view::npos) {
+  if (rule == Conversion::LineEnds::kKeep || !content.contains("\r\n")) {
     return false;
   }
   if (rule == Conversion::LineEnds::kNormalize) {
@@ -130,8 +130,8 @@ void CrlfTextDetector::Feed(std::string_view bytes) {
     has_crlf_ = has_crlf_ || (follows_cr && c == '\n');
     is_binary_ = is_binary_ || c == '\0' || (follows_cr && c != '\n');
     if (c != '\r' && c != '\n') {
-      const bool is_control = absl::ascii_iscntrl(static_cast<unsigned char>(c)) &&
-                              kUsualControls.find(c) == std::string_view::npos;
+      const bool is_control =
+          absl::ascii_iscntrl(static_cast<unsigned char>(c)) && !kUsualControls.contains(c);
       ++(is_control ? controls_ : printable_);
     }
   }

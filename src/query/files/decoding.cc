@@ -58,7 +58,7 @@ bool IsUtf16Text(std::string_view content, std::string_view name) {
   if (transcoder) {
     transcoder->Convert(start, text);
   }
-  return transcoder && start.size() < kLetterBytesMax && text.find('\0') == std::string::npos;
+  return transcoder && start.size() < kLetterBytesMax && !text.contains('\0');
 }
 
 std::string_view WithoutIncompleteUtf8(std::string_view content) {
@@ -132,8 +132,7 @@ bool IsUtf8(std::string_view bytes) {
 
 // ISO-2022-JP has only bytes of ASCII, and switches between alphabets with ESC $.
 bool IsPlainUtf8(std::string_view content) {
-  return !LooksBinary(content) && IsUtf8(content) &&
-         content.find("\x1B$") == std::string_view::npos;
+  return !LooksBinary(content) && IsUtf8(content) && !content.contains("\x1B$");
 }
 
 bool IsPlainAscii(std::string_view lines) {
@@ -159,7 +158,7 @@ std::optional<Encoding> FindEncoding(std::string_view content, std::string_view 
     return std::nullopt;
   }
   if (IsUtf8(whole_letters)) {
-    return named.name.find("2022") != std::string::npos ? named : Encoding();
+    return named.name.contains("2022") ? named : Encoding();
   }
   const bool has_utf8_mark = WithoutByteOrderMark(content).size() < content.size();
   if (!named.name.empty() && !named.is_utf16() && !has_utf8_mark) {
@@ -183,7 +182,7 @@ std::string Decoder::Decode(std::string_view bytes, bool is_cut) {
     return text;
   }
   while (!bytes.empty()) {
-    const bool has_end = bytes.find('\n') != std::string_view::npos;
+    const bool has_end = bytes.contains('\n');
     const std::string_view line = TakeLine(bytes);
     const bool ends_early = is_cut && !has_end;
     const auto start = std::ssize(text);

@@ -179,7 +179,7 @@ Patch WordsOfWholeFile(const Patch& lines) {
   }
   const auto write = [&words, mark](std::string_view part, char prefix) {
     while (!part.empty()) {
-      const bool ends_line = part.find('\n') != std::string_view::npos;
+      const bool ends_line = part.contains('\n');
       if (const std::string_view run = TakeLine(part); !run.empty()) {
         words.text.append(1, prefix).append(run).append("\n");
         (mark == '+' ? words.added : words.removed) += prefix == mark ? 1 : 0;

@@ -117,7 +117,7 @@ Found Search(Repo& repo, const ObjectId& id, std::string_view pattern) {
   const bool negated = git::TakePrefix(pattern, "!-");
   pattern = pattern.empty() ? "^" : pattern;  // A rule has no empty pattern.
   if ((!negated && git::TakePrefix(pattern, "!") && !pattern.starts_with('!')) ||
-      pattern.find('\0') != std::string_view::npos || !git::IsPattern(pattern)) {
+      pattern.contains('\0') || !git::IsPattern(pattern)) {
     return found;
   }
   const MemoryCharge charge = QUORATE_TRY(repo.Charge(kRe2Bytes));

@@ -30,7 +30,7 @@ Result<bool> MayMention(Repo& repo, const ObjectId& blob, std::string_view word)
     return true;
   }
   const objects::SharedObject file = QUORATE_TRY(repo.Read(blob, ObjectType::kBlob));
-  return file.content.find(word) != std::string_view::npos;
+  return file.content.contains(word);
 }
 
 Result<bool> IsExported(Attributes& attributes, std::string_view path) {

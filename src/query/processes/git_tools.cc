@@ -128,8 +128,7 @@ Status WriteArchive(Repo& repo, const ObjectId& id, const ArchiveOptions& option
     command.arguments.insert(command.arguments.end() - 2, "--worktree-attributes");
     QUORATE_TRY(UseAttributes(repo, command));
   }
-  command.sees_tags =
-      options.with_tags || command.attributes.find("export-subst") != std::string::npos;
+  command.sees_tags = options.with_tags || command.attributes.contains("export-subst");
   if (!options.lfs_filter.empty()) {
     command.arguments.insert(
         command.arguments.begin(),

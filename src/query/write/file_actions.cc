@@ -139,7 +139,7 @@ const FileFault* FileFaultOf(const Error& error) {
 
 Result<std::string> CheckFilePath(std::string_view path) {
   constexpr std::size_t kPathBytesMax = 4096;
-  if (path.empty() || path.find("//") != std::string_view::npos) {
+  if (path.empty() || path.contains("//")) {
     return FaultAt(path.empty() ? FileFault::Kind::kEmptyPath : FileFault::Kind::kInvalidPath,
                    path);
   }
@@ -147,7 +147,7 @@ Result<std::string> CheckFilePath(std::string_view path) {
   if (!clean) {
     return FaultAt(FileFault::Kind::kOutside, path);
   }
-  if (clean->empty() || clean->size() > kPathBytesMax || clean->find('\0') != std::string::npos ||
+  if (clean->empty() || clean->size() > kPathBytesMax || clean->contains('\0') ||
       ("/" + *clean + "/").find("/.git/") != std::string::npos) {
     return FaultAt(FileFault::Kind::kForbiddenPath, clean->empty() ? "." : *clean);
   }

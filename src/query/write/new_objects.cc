@@ -147,7 +147,7 @@ Result<ObjectId> WriteCommit(Repo& repo, const NewCommit& commit) {
   head += WithLatin1Converted(QUORATE_TRY(CleanIdentityLine("author", commit.author)));
   head += WithLatin1Converted(QUORATE_TRY(CleanIdentityLine("committer", commit.committer)));
   const std::string body = "\n" + WithLatin1Converted(commit.message);
-  if (head.find('\0') != std::string::npos || body.find('\0') != std::string::npos) {
+  if (head.contains('\0') || body.contains('\0')) {
     return Error(Code::kInvalidArgument, "a name or the message has a NUL byte");
   }
   if (commit.sign) {

@@ -162,7 +162,7 @@ const std::vector<Key>& Keys() {
 
 // If `name` has no table, compares it with the last parts of the known keys.
 std::string_view NearestKey(std::string_view name) {
-  const bool is_whole = name.find('.') != std::string_view::npos;
+  const bool is_whole = name.contains('.');
   return std::ranges::min_element(Keys(), {},
                                   [&](const Key& key) {
                                     const std::size_t from = is_whole ? 0 : key.name.find('.') + 1;
@@ -182,7 +182,7 @@ class Loader {
         config_.issuers = QUORATE_TRY(ReadIssuers(node, origin_));
         continue;
       }
-      const bool is_key = std::ranges::find(Keys(), path, &Key::name) != Keys().end();
+      const bool is_key = std::ranges::contains(Keys(), path, &Key::name);
       if (const toml::table* inner = node.as_table(); inner != nullptr && !is_key) {
         QUORATE_TRY(LoadTable(*inner, path + "."));
       } else {
@@ -312,7 +312,7 @@ class Loader {
 
 Status CheckOneOf(std::string_view key, std::string_view value,
                   std::initializer_list<std::string_view> known) {
-  if (std::ranges::find(known, value) != known.end()) {
+  if (std::ranges::contains(known, value)) {
     return Ok();
   }
   return Error(Code::kInvalidArgument, fmt::format("{} is '{}'; it must be one of: {}", key, value,
@@ -348,8 +348,8 @@ namespace {
 
 Status CheckAdvertised(std::string_view key, const std::string& value) {
   const Result<HostPort> address = ParseHostPort(value);
-  if (value.empty() || (address && !address->IsWildcard() && address->port != 0 &&
-                        value.find('/') == std::string::npos)) {
+  if (value.empty() ||
+      (address && !address->IsWildcard() && address->port != 0 && !value.contains('/'))) {
     return Ok();
   }
   return Error(Code::kInvalidArgument,

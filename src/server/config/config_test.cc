@@ -33,9 +33,9 @@ TEST(ConfigTest, TheShippedFileSetsNothingAndShowsEveryDefault) {
 
   for (const std::string& key : ConfigKeys()) {
     const std::string leaf = key.substr(key.find('.') + 1);
-    const bool set = shipped.find("\n" + leaf + " = ") != std::string::npos;
+    const bool set = shipped.contains("\n" + leaf + " = ");
     // A key may be only an example, because its default depends on another key.
-    const bool commented = shipped.find("\n# " + leaf + " = ") != std::string::npos;
+    const bool commented = shipped.contains("\n# " + leaf + " = ");
     EXPECT_TRUE(key == "repositories.create_on_push" ? commented : set) << key;
   }
   EXPECT_EQ(config.http, defaults.http);

@@ -101,7 +101,7 @@ Status CheckGitLabConfig(const Config& config) {
     return Ok();
   }
   Result<HostPort> address = ParseHostPort(config.gitlab_listen);
-  if (!address || config.gitlab_listen.find("://") != std::string::npos) {
+  if (!address || config.gitlab_listen.contains("://")) {
     return refuse(fmt::format("gitlab.listen is '{}'; it must be HOST:PORT, such as 127.0.0.1:8075",
                               config.gitlab_listen));
   }

@@ -29,7 +29,7 @@ std::optional<std::vector<const toml::table*>> TablesOf(const toml::node& node) 
   for (std::size_t i = 0; array != nullptr && i < array->size(); ++i) {
     tables.push_back(array->get(i)->as_table());
   }
-  return array == nullptr || std::ranges::find(tables, nullptr) != tables.end()
+  return array == nullptr || std::ranges::contains(tables, nullptr)
              ? std::nullopt
              : std::optional(std::move(tables));
 }
@@ -102,7 +102,7 @@ Result<std::vector<oidc::IssuerOptions>> ReadIssuers(const toml::node& node,
   std::vector<oidc::IssuerOptions> issuers;
   for (const toml::table* const table : *tables) {
     oidc::IssuerOptions issuer = QUORATE_TRY(ReadIssuer(*table, origin));
-    if (std::ranges::find(issuers, issuer.issuer, &oidc::IssuerOptions::issuer) != issuers.end()) {
+    if (std::ranges::contains(issuers, issuer.issuer, &oidc::IssuerOptions::issuer)) {
       return ErrorAt(*table, origin, fmt::format("oidc: {} is listed twice", issuer.issuer));
     }
     issuers.push_back(std::move(issuer));

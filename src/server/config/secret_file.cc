@@ -15,9 +15,7 @@ Result<std::vector<std::string>> ReadSecrets(env::FileSystem& files, std::string
     return std::move(text).error().Wrap(key);
   }
   std::vector<std::string> secrets = SecretLines(*text, blanks);
-  const auto is_binary = [](const std::string& line) {
-    return line.find('\0') != std::string::npos;
-  };
+  const auto is_binary = [](const std::string& line) { return line.contains('\0'); };
   if (std::ranges::any_of(secrets, is_binary)) {
     return Error(Code::kInvalidArgument,
                  fmt::format("{}: {} is not plain text; save it as UTF-8", key, path));

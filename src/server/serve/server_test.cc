@@ -33,7 +33,7 @@ class ServerTest : public testing::Test {
   std::vector<std::string> StoppedParts() const {
     std::vector<std::string> parts;
     for (const std::string& line : logger_.lines()) {
-      if (line.find("stopping a part") != std::string::npos) {
+      if (line.contains("stopping a part")) {
         parts.push_back(line.substr(line.rfind('=') + 1));
       }
     }

@@ -138,7 +138,7 @@ std::optional<std::string> WarningForScope(const Services& services, const Reque
   const std::string fact = fmt::format("there is no repository {} {} so far",
                                        access::IsPrefix(scope) ? "below" : "named", scope);
   const std::string likely = FindLikelyScope(node, context.caller, scope);
-  if (likely == scope + "/" || (likely.empty() && scope.find('/') == std::string::npos)) {
+  if (likely == scope + "/" || (likely.empty() && !scope.contains('/'))) {
     return fmt::format("{}. For the repositories below it, write {}/", fact, scope);
   }
   return likely.empty() ? fact : fmt::format("{}. Did you mean '{}'?", fact, likely);

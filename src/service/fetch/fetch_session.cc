@@ -508,8 +508,8 @@ Awaitable<Status> FetchSession::SendFailure(int status) {
   }
   const std::string cause = Printable(git::CauseOfFailedUpload(errors_));
   // A reason that contains paths of the server belongs in the log only.
-  const bool unfit = killed || cause.empty() || cause.find(view_->path()) != std::string::npos ||
-                     cause.find(repository_->objects().objects_directory()) != std::string::npos;
+  const bool unfit = killed || cause.empty() || cause.contains(view_->path()) ||
+                     cause.contains(repository_->objects().objects_directory());
   std::string message = "upload-pack: " + (unfit ? "failed on the server" : cause);
   co_return co_await SendErrorPacket(std::move(message));
 }

@@ -61,7 +61,7 @@ Result<ViewScope> ChooseViewScope(const Services& services, cluster::Repository&
     }
   }
   // The word in another place, such as the client's agent, only makes the view larger.
-  if (fetch->find("deepen-relative") == std::string_view::npos) {
+  if (!fetch->contains("deepen-relative")) {
     return ViewScope::kTags;
   }
   // Git deepens only the histories that references reach.

@@ -122,7 +122,7 @@ bool IsLockOwner(const access::AccessTable& table, const access::Caller& caller,
 
 Result<std::string> NormalizeLockPath(std::string_view path) {
   std::string normal;
-  bool valid = path.find('\0') == std::string_view::npos;
+  bool valid = !path.contains('\0');
   for (std::string_view rest = path; !rest.empty();) {
     const std::string_view name = rest.substr(0, rest.find('/'));
     rest.remove_prefix(std::min(rest.size(), name.size() + 1));

@@ -36,7 +36,7 @@ Result<bool> IsVisibleCommit(query::Repo& repo, const std::string& name,
 // What a suffix leads to would tell of the commit before it, so that one must be visible.
 Result<std::optional<git::ObjectId>> FindVisibleCommit(query::Repo& repo, std::string_view revision,
                                                        MayName may_name) {
-  if (revision.find(':') != std::string_view::npos) {
+  if (revision.contains(':')) {
     return std::optional<git::ObjectId>();
   }
   const std::string name(revision.substr(0, revision.find_first_of("~^")));

@@ -29,7 +29,7 @@ Status FetchInto(ScratchRepository& scratch, std::string_view name,
                     options.all_tags ? "--tags" : "--no-tags", "origin"},
       .config = {{"remote.origin.followRemoteHEAD", "never"}}};
   for (const std::string& refspec : options.refspecs) {
-    if (refspec.find('\0') != std::string::npos) {
+    if (refspec.contains('\0')) {
       return Error(Code::kInvalidArgument, "a refspec contains NUL");
     }
     job.config.emplace_back("remote.origin.fetch", refspec);

@@ -22,7 +22,7 @@ using git::RemoteUrl;
 constexpr std::uint16_t kSshPort = 22;
 
 std::string Bracketed(std::string_view host) {
-  return host.find(':') == std::string_view::npos ? std::string(host) : fmt::format("[{}]", host);
+  return !host.contains(':') ? std::string(host) : fmt::format("[{}]", host);
 }
 
 HostPort EndpointOfRemote(const RemoteUrl& parts) {
@@ -114,7 +114,7 @@ Result<RemoteAccess> OverSsh(const Remote& remote, const RemoteUrl& parts) {
   }
   const std::string path = decoded(parts.path.substr(parts.scheme.empty() ? 1 : 0));
   // Git takes what follows "@[" for the host, wherever it stands.
-  if (HasControlByte(path) || path.find("@[") != std::string::npos) {
+  if (HasControlByte(path) || path.contains("@[")) {
     return BadRemote("URL has a control character or @[ in its path");
   }
   std::string command = fmt::format(

@@ -80,8 +80,7 @@ void SimulatedDisk::CopyAsAfterPowerCut(const std::string& from, const std::stri
 }
 
 const SimulatedVolume& SimulatedDisk::VolumeOf(const std::string& path) const {
-  return path.ends_with("/db") || path.find("/db/") != std::string::npos ? log_volume_
-                                                                         : object_volume_;
+  return path.ends_with("/db") || path.contains("/db/") ? log_volume_ : object_volume_;
 }
 
 Status SimulatedDisk::CreateDirectories(const std::string& path) {

@@ -73,7 +73,7 @@ GreyCheck::Complaint GreyCheck::CheckStatus(NodeLife& life) const {
     return fmt::format("{} has no status: {}", life.name(), status.error().ToString());
   }
   const auto names_volume = [this](const cluster::Condition& problem) {
-    return problem.text.find(fault_.volume) != std::string::npos;
+    return problem.text.contains(fault_.volume);
   };
   const auto names_fault = [&](const cluster::NodeDescription& node) {
     return IsBad(node.id) && ShowsCondition(node) &&

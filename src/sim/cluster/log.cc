@@ -103,15 +103,13 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
   log_.Write(node_, line);
   // The exception is the reason of ReplicaChecks::GiveUp(), which the simulation run calls.
   if (event == "replica fenced" && !log_.IsDamaged(node_) &&
-      !(line.find("objects are missing or damaged") != std::string::npos &&
-        log_.MayReplace(node_))) {
+      !(line.contains("objects are missing or damaged") && log_.MayReplace(node_))) {
     log_.NoteSurprise(node_ + ": " + line);
   }
   // No crash and no race may look like a lost file or like a wrong plan.
   const bool misses =
       event == "replica may be damaged" &&
-      (line.ends_with(" missing") || line.find(" instead of ") != std::string::npos ||
-       line.find("/info/") != std::string::npos);
+      (line.ends_with(" missing") || line.contains(" instead of ") || line.contains("/info/"));
   if ((event == "removal refused" && !log_.has_two_histories()) ||
       (misses && !log_.IsDamaged(node_))) {
     log_.NoteSurprise(node_ + ": " + line);
@@ -126,13 +124,13 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
     log_.SetChanging(node_, kMetaPartition.value, false);
   }
   // A recovery gives a group other members without such an entry. The engine reports them when it starts.
-  if (event == "consensus engine" && line.find("switched to configuration") != std::string::npos &&
-      line.find("outgoing: Configuration { voters: {} }") != std::string::npos) {
+  if (event == "consensus engine" && line.contains("switched to configuration") &&
+      line.contains("outgoing: Configuration { voters: {} }")) {
     log_.SetChanging(node_, std::strtoull(fields.begin()->value.c_str(), nullptr, 10), false);
   }
   if (event == "configuration changed" || event == "partition copied") {
     log_.SetChanging(node_, std::strtoull(fields.begin()->value.c_str(), nullptr, 10),
-                     line.find(" outgoing=") != std::string::npos);
+                     line.contains(" outgoing="));
   }
 }
 

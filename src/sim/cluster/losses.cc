@@ -253,7 +253,7 @@ void SimulationRun::DeleteLostAsAdvised(const std::string& advice, NodeLife& thr
   for (const auto& repository : place_.repositories()) {
     const auto name = repository->is_lost ? through.node().catalog().FindName(repository->partition)
                                           : std::nullopt;
-    if (name && advice.find("repo delete " + *name + " --force") != std::string::npos) {
+    if (name && advice.contains("repo delete " + *name + " --force")) {
       auto [done, answer] = cluster::World::Promise<Status>();
       through.node().repositories().Delete(*name, std::move(done),
                                            cluster::WithoutMajority::kDelete);

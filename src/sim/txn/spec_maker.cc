@@ -162,7 +162,7 @@ void SpecMaker::AddRefs(Spec& spec, const std::string& fresh_object) {
   std::vector<std::string> names;
   for (std::uint64_t n = 1 + prng_.Below(3); n > 0; --n) {
     std::string name = SomeName();
-    if (std::ranges::find(names, name) == names.end()) {
+    if (!std::ranges::contains(names, name)) {
       names.push_back(std::move(name));
     }
   }

@@ -10,7 +10,7 @@ namespace quorate::txn {
 void PackJournal::Came(const std::string& bytes, Node& home) {
   const std::string pack = Printable(bytes, 16);  // As objects::FakePacks calls it.
   homes_[pack] = &home;
-  if (std::ranges::find(order_, pack) == order_.end()) {
+  if (!std::ranges::contains(order_, pack)) {
     order_.push_back(pack);
   }
 }

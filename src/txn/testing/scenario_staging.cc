@@ -29,7 +29,7 @@ void Scenario::Reference(const Words& words) {
 void Scenario::Head(const Words& words) {
   std::string value = Word(words, 2);
   std::optional<RefValue> expected;
-  if (value.find("->") != std::string::npos) {
+  if (value.contains("->")) {
     const auto [before, after] = ParseMove(value);
     value = after;
     expected = before ? ParseValue(*before) : std::nullopt;

@@ -18,7 +18,7 @@ std::vector<std::string> SplitWords(std::string_view text) {
 }
 
 bool Script::Means(std::string_view mode) const {
-  return modes.empty() || std::ranges::find(modes, mode) != modes.end();
+  return modes.empty() || std::ranges::contains(modes, mode);
 }
 
 Script ParseScript(std::string_view text) {

@@ -14,7 +14,7 @@ const std::string& Word(const std::vector<std::string>& words, std::size_t index
 }
 
 bool Has(const std::vector<std::string>& words, std::string_view word) {
-  return std::ranges::find(words, word) != words.end();
+  return std::ranges::contains(words, word);
 }
 
 std::optional<std::string> Option(const std::vector<std::string>& words, std::string_view name) {

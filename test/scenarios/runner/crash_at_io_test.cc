@@ -63,7 +63,7 @@ std::uint64_t CountCommitted(const std::string& output) {
   std::istringstream lines(output);
   std::uint64_t count = 0;
   for (std::string line; std::getline(lines, line);) {
-    count += line.find(": committed") != std::string::npos ? 1 : 0;
+    count += line.contains(": committed") ? 1 : 0;
   }
   return count;
 }

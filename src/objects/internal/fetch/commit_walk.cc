@@ -328,7 +328,7 @@ std::vector<git::ObjectId> CommitWalk::ClientTrees(
   std::vector<git::ObjectId> trees;
   const auto add = [&trees](const WalkedCommit* commit) {
     if (commit->client_has && trees.size() < kTreesMax &&
-        std::ranges::find(trees, commit->tree) == trees.end()) {
+        !std::ranges::contains(trees, commit->tree)) {
       trees.push_back(commit->tree);
     }
   };

@@ -70,7 +70,7 @@ Status NewObjects::AddTree(const git::ObjectId& id, const std::vector<git::Objec
   }
   std::vector<git::ObjectId> some;
   for (const git::ObjectId& base : bases) {
-    if (some.size() < kBaseTreesMax && std::ranges::find(some, base) == some.end()) {
+    if (some.size() < kBaseTreesMax && !std::ranges::contains(some, base)) {
       some.push_back(base);
     }
   }
@@ -90,7 +90,7 @@ Status NewObjects::AddTree(const git::ObjectId& id, const std::vector<git::Objec
 Status NewObjects::AddVersion(const git::ObjectId& id, git::ObjectType type,
                               const std::vector<git::ObjectId>& former) {
   constexpr std::uint64_t kLineageBytes = 40;
-  if (std::ranges::find(former, id) != former.end()) {
+  if (std::ranges::contains(former, id)) {
     return Ok();
   }
   const Item item = items_.FindOrAdd(id, type);

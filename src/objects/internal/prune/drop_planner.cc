@@ -99,8 +99,7 @@ Status Plan::CheckReadable(const std::vector<PackFile>& packs) {
   for (const std::string& name : QUORATE_TRY(context_.files.List(context_.packs()))) {
     const std::string stem = name.substr(0, name.find('.'));
     const bool gone = context_.files.Exists(context_.packs() + "/" + stem + std::string(kReplaced));
-    if (name.ends_with(".idx") && !gone &&
-        std::ranges::find(packs, stem, &PackFile::name) == packs.end()) {
+    if (name.ends_with(".idx") && !gone && !std::ranges::contains(packs, stem, &PackFile::name)) {
       return Error(Code::kCorruption, stem + " cannot be read");
     }
   }

@@ -36,7 +36,7 @@ std::vector<std::string> GitReaders::TakeUnused() {
   // One that came again and was retired once more waits for its later readers.
   for (const Retired& waiting : retired_) {
     std::erase_if(unused, [&waiting](const std::string& pack) {
-      return std::ranges::find(waiting.packs, pack) != waiting.packs.end();
+      return std::ranges::contains(waiting.packs, pack);
     });
   }
   return unused;

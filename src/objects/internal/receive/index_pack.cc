@@ -67,9 +67,7 @@ bool IsError(std::string_view line) {
 
 // Progress lines end with CR or LF and have a percentage or a count.
 bool IsProgress(std::string_view line) {
-  return line.find(" objects: ") != std::string_view::npos ||
-         line.find(" deltas: ") != std::string_view::npos ||
-         line.find("Checking") != std::string_view::npos;
+  return line.contains(" objects: ") || line.contains(" deltas: ") || line.contains("Checking");
 }
 
 // Git ends each object that it holds in memory with a zero byte.

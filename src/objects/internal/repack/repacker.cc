@@ -24,7 +24,7 @@ constexpr std::string_view kScratch = "upkeep";
 
 std::vector<PackFile> UnionOfPacks(std::vector<PackFile> packs, const std::vector<PackFile>& more) {
   for (const PackFile& pack : more) {
-    if (std::ranges::find(packs, pack.name, &PackFile::name) == packs.end()) {
+    if (!std::ranges::contains(packs, pack.name, &PackFile::name)) {
       packs.push_back(pack);
     }
   }

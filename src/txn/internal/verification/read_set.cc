@@ -69,10 +69,10 @@ bool ReadSet::FilterHas(std::uint64_t hash) const {
 
 bool ReadSet::MayContain(std::string_view key) const {
   if (hashes_.size() != keys_.size()) {  // Not sealed.
-    return std::ranges::find(keys_, key) != keys_.end();
+    return std::ranges::contains(keys_, key);
   }
   const std::uint64_t hash = HashOf(key);
-  return !empty() && FilterHas(hash) && std::ranges::find(hashes_, hash) != hashes_.end();
+  return !empty() && FilterHas(hash) && std::ranges::contains(hashes_, hash);
 }
 
 std::vector<std::string_view> ReadSet::Sorted() const {

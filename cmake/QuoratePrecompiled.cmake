@@ -3,7 +3,7 @@
 # report what is missing.
 #
 #   quorate_precompile(<target> [-O1])   the standard library, fmt and Abseil's AnyInvocable. Name the target's level of
-#                                        optimization if it has its own: GCC 14 rejects headers of another level
+#                                        optimization if it has its own: GCC rejects headers of another level
 #   quorate_precompile_test(<target>)    the same headers and GoogleTest, for targets that link GTest::gtest
 #
 # A target with headers of its own to precompile calls target_precompile_headers() instead and adds ${quorate_precompiled}.

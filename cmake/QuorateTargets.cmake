@@ -15,6 +15,17 @@
 option(QUORATE_WERROR "Treat warnings as errors" OFF)
 set(QUORATE_SANITIZE "" CACHE STRING "Value for -fsanitize=, e.g. address,undefined")
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Quorate needs GCC 16 or later, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}. "
+                      "See docs/start/install.md")
+elseif(CMAKE_CXX_COMPILER_ID MATCHES Clang)
+  # Clang would take the standard library of the system's GCC, which may be too old.
+  execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
+  cmake_path(GET libgcc PARENT_PATH gcc_folder)
+  add_compile_options(--gcc-install-dir=${gcc_folder})
+  add_link_options(--gcc-install-dir=${gcc_folder})
+endif()
+
 include(QuorateCheckOnly)
 find_program(CCACHE ccache)
 if(CCACHE AND NOT QUORATE_CHECK_ONLY)
@@ -37,7 +48,9 @@ target_compile_options(quorate_options INTERFACE
   $<$<BOOL:${QUORATE_WERROR}>:-Werror>
   $<$<NOT:$<BOOL:${QUORATE_FULL_DEBUG_INFO}>>:-g1>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>
-  # GCC 12 reports these wrongly inside the standard library: for std::stop_source, std::optional and std::string.
+  # Debian's Abseil includes <ciso646>, which answers with #warning.
+  -Wno-cpp
+  # GCC reports these wrongly inside the standard library: for std::stop_source, std::optional and std::string.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>
   $<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-Wno-array-bounds>)
 include(QuorateJobs)
@@ -51,10 +64,6 @@ endif()
 if(QUORATE_SANITIZE)
   target_compile_options(quorate_options INTERFACE -fsanitize=${QUORATE_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(quorate_options INTERFACE -fsanitize=${QUORATE_SANITIZE})
-  if(QUORATE_SANITIZE MATCHES undefined AND CMAKE_CXX_COMPILER_ID MATCHES Clang)
-    # Its check of calls by pointer breaks clang 14 on coroutines: "Cannot represent a difference across sections".
-    target_compile_options(quorate_options INTERFACE -fno-sanitize=function)
-  endif()
   if(QUORATE_SANITIZE MATCHES thread)  # The file says why.
     set(hidden ${CMAKE_CURRENT_LIST_DIR}/sanitize_thread.map)
     target_link_options(quorate_options INTERFACE -Wl,--version-script=${hidden})

@@ -24,6 +24,7 @@ from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
 BASE = "9c7f457da7af4e408c3ff37eac195a72c50ff8ee"
+TIDY = "clang-tidy-22"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30
 
@@ -211,8 +212,8 @@ class Tidy:
     def __init__(self, build: Path, files: set[str]) -> None:
         self._build = build.resolve()
         self._files = files
-        self._command = ["clang-tidy", "--quiet", "--checks=" + ",".join(CHECKS), "--warnings-as-errors=*"]
-        version = subprocess.run(["clang-tidy", "--version"], stdout=subprocess.PIPE, text=True, check=True).stdout
+        self._command = [TIDY, "--quiet", "--checks=" + ",".join(CHECKS), "--warnings-as-errors=*"]
+        version = subprocess.run([TIDY, "--version"], stdout=subprocess.PIPE, text=True, check=True).stdout
         self._settings = [re.sub(r"Host CPU.*", "", version), self._command, Path(".clang-tidy").read_text()]
 
     def scan(self, unit: Unit) -> Scan:

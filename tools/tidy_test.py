@@ -65,7 +65,7 @@ class TidyTest(unittest.TestCase):
     def configure(self, flags: str = "") -> None:
         group = "build/grouped/src/m/groups/m/top_0.cc"
         self.write(group, '#include "m/old.cc"\n#include "m/a.cc"\n')
-        command = f"clang++ '-I{self.root}/src' -Wall -Werror -Wthread-safety {flags} -o x.o -c"
+        command = f"clang++-22 '-I{self.root}/src' -Wall -Werror -Wthread-safety {flags} -o x.o -c"
         entries = [{"file": f"{self.root}/{file}", "command": f"{command} '{self.root}/{file}'"} for file in (group, "src/m/a_test.cc")]
         self.write("build/grouped/compile_commands.json", json.dumps(entries))
 
@@ -164,6 +164,6 @@ class TidyTest(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    if not (shutil.which("clang-tidy") and shutil.which("clang++")):
+    if not (shutil.which("clang-tidy-22") and shutil.which("clang++-22")):
         sys.exit(77)
     unittest.main()

@@ -141,7 +141,7 @@ std::size_t Connection::TakeBatch() {
       }
     }
     AppendFrameHeader(batch_, frame);
-    large_ = std::move(frame.body);  // After the check of its size, GCC 12 would warn wrongly.
+    large_ = std::move(frame.body);
     if (large_.size() <= kCopiedBytesMax) {
       batch_ += large_;
       large_.clear();

@@ -48,8 +48,8 @@ Script ParseScript(std::string_view text) {
 std::vector<int> PlanHomes(const Script& script) {
   std::vector<int> homes;
   std::map<std::string, std::size_t> latest;  // Name -> its last "begin".
-  constexpr int kNobody = -1;  // No std::optional: GCC 12 takes it for uninitialised at -O2.
-  int in_flight = kNobody;     // The home of those that are under way.
+  constexpr int kNobody = -1;
+  int in_flight = kNobody;  // The home of those that are under way.
   for (const ScriptStep& step : script.steps) {
     const std::vector<std::string> words = SplitWords(step.command);
     if (words[0] == "begin" && words.size() > 1) {

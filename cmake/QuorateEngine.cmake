@@ -5,8 +5,8 @@
 # the results with other clones.
 
 find_program(CARGO_EXECUTABLE cargo HINTS $ENV{CARGO_HOME}/bin $ENV{HOME}/.cargo/bin)
-set(quorate_cargo_help "The consensus engine needs cargo 1.68 or later: install Debian's cargo-web \
-and rustc-web, or rustup (https://rustup.rs), or set CARGO_EXECUTABLE.")
+set(quorate_cargo_help "The consensus engine needs Rust 1.100 or later. Install or update it with \
+rustup (https://rustup.rs), or set CARGO_EXECUTABLE.")
 if(NOT CARGO_EXECUTABLE)
   message(FATAL_ERROR "cargo was not found. ${quorate_cargo_help}")
 endif()
@@ -14,7 +14,7 @@ execute_process(COMMAND ${CARGO_EXECUTABLE} --version OUTPUT_VARIABLE cargo_says
                 ERROR_VARIABLE cargo_says RESULT_VARIABLE cargo_failed OUTPUT_STRIP_TRAILING_WHITESPACE)
 if(NOT cargo_says MATCHES "^cargo ([0-9]+\\.[0-9]+\\.[0-9]+)" OR cargo_failed)
   message(FATAL_ERROR "${CARGO_EXECUTABLE} --version says '${cargo_says}'. ${quorate_cargo_help}")
-elseif(CMAKE_MATCH_1 VERSION_LESS 1.68)
+elseif(CMAKE_MATCH_1 VERSION_LESS 1.100)
   message(FATAL_ERROR "${CARGO_EXECUTABLE} is ${CMAKE_MATCH_1}. ${quorate_cargo_help}")
 endif()
 

@@ -1,7 +1,7 @@
 //! Unit tests through the ABI, over a small log in memory. What needs several replicas is tested
 //! in C++ (`src/consensus/`).
 
-use std::mem::MaybeUninit;
+use std::mem::{offset_of, MaybeUninit};
 use std::os::raw::{c_int, c_void};
 use std::ptr;
 
@@ -412,46 +412,39 @@ fn null_arguments_are_refused() {
 fn the_proven_engine_is_pinned_and_panics_unwind() {
     let lock = include_str!("../Cargo.lock");
     assert!(lock.contains("name = \"raft\"\nversion = \"0.7.0\"\n"));
-    assert!(lock.contains("\nversion = 3\n"), "older cargo must read it");
     let manifest = include_str!("../Cargo.toml");
     assert!(manifest.contains("panic = \"unwind\"") && !manifest.contains("panic = \"abort\""));
     assert!(manifest.contains("overflow-checks = true"));
 }
 
-/// The byte offset of a field (`offset_of!` is newer than our oldest rustc).
-macro_rules! offset {
-    ($type:ty, $field:ident) => {{
-        let place = MaybeUninit::<$type>::uninit();
-        let base = place.as_ptr();
-        unsafe { ptr::addr_of!((*base).$field) as usize - base as usize }
-    }};
-}
-
 /// The same numbers stand in `src/consensus/abi_test.cc`.
 #[test]
 fn offsets_are_those_of_the_header() {
-    assert_eq!(offset!(Slice, len), 8);
-    assert_eq!(offset!(Sink, write), 8);
-    assert_eq!(offset!(HardStateC, commit), 16);
+    assert_eq!(offset_of!(Slice, len), 8);
+    assert_eq!(offset_of!(Sink, write), 8);
+    assert_eq!(offset_of!(HardStateC, commit), 16);
     assert_eq!(
-        [offset!(EntryC, entry_type), offset!(EntryC, data), offset!(EntryC, ctx)],
+        [offset_of!(EntryC, entry_type), offset_of!(EntryC, data), offset_of!(EntryC, ctx)],
         [16, 24, 40]
     );
-    assert_eq!([offset!(MessageC, message_type), offset!(MessageC, bytes)], [32, 40]);
-    assert_eq!(offset!(MessageC, n_entries), 36);
-    assert_eq!(offset!(ReadC, ctx), 8);
-    assert_eq!([offset!(ReadyView, must_sync), offset!(ReadyView, has_snapshot)], [16, 19]);
-    assert_eq!([offset!(ReadyView, role), offset!(ReadyView, leader)], [20, 24]);
-    assert_eq!([offset!(ReadyView, hs), offset!(ReadyView, entries)], [32, 56]);
-    assert_eq!([offset!(ReadyView, committed), offset!(ReadyView, msgs)], [72, 88]);
-    assert_eq!([offset!(ReadyView, persisted_msgs), offset!(ReadyView, reads)], [104, 120]);
-    assert_eq!([offset!(ReadyView, snap_index), offset!(ReadyView, snapshot)], [136, 152]);
-    assert_eq!([offset!(ConfigC, election_tick), offset!(ConfigC, max_inflight_msgs)], [16, 32]);
-    assert_eq!([offset!(ConfigC, pre_vote), offset!(ConfigC, batch_append)], [36, 39]);
-    assert_eq!(offset!(ConfigC, allow_remove_leader), 41);
-    assert_eq!([offset!(ConfigC, max_size_per_msg), offset!(ConfigC, seed)], [48, 80]);
-    assert_eq!([offset!(StorageC, initial_state), offset!(StorageC, snapshot)], [8, 48]);
-    assert_eq!([offset!(StatusC, leader), offset!(StatusC, role)], [56, 96]);
-    assert_eq!([offset!(StatusC, joint), offset!(StatusC, election_elapsed)], [102, 104]);
-    assert_eq!([offset!(ProgressC, state), offset!(ProgressC, learner)], [40, 46]);
+    assert_eq!([offset_of!(MessageC, message_type), offset_of!(MessageC, bytes)], [32, 40]);
+    assert_eq!(offset_of!(MessageC, n_entries), 36);
+    assert_eq!(offset_of!(ReadC, ctx), 8);
+    assert_eq!([offset_of!(ReadyView, must_sync), offset_of!(ReadyView, has_snapshot)], [16, 19]);
+    assert_eq!([offset_of!(ReadyView, role), offset_of!(ReadyView, leader)], [20, 24]);
+    assert_eq!([offset_of!(ReadyView, hs), offset_of!(ReadyView, entries)], [32, 56]);
+    assert_eq!([offset_of!(ReadyView, committed), offset_of!(ReadyView, msgs)], [72, 88]);
+    assert_eq!([offset_of!(ReadyView, persisted_msgs), offset_of!(ReadyView, reads)], [104, 120]);
+    assert_eq!([offset_of!(ReadyView, snap_index), offset_of!(ReadyView, snapshot)], [136, 152]);
+    assert_eq!(
+        [offset_of!(ConfigC, election_tick), offset_of!(ConfigC, max_inflight_msgs)],
+        [16, 32]
+    );
+    assert_eq!([offset_of!(ConfigC, pre_vote), offset_of!(ConfigC, batch_append)], [36, 39]);
+    assert_eq!(offset_of!(ConfigC, allow_remove_leader), 41);
+    assert_eq!([offset_of!(ConfigC, max_size_per_msg), offset_of!(ConfigC, seed)], [48, 80]);
+    assert_eq!([offset_of!(StorageC, initial_state), offset_of!(StorageC, snapshot)], [8, 48]);
+    assert_eq!([offset_of!(StatusC, leader), offset_of!(StatusC, role)], [56, 96]);
+    assert_eq!([offset_of!(StatusC, joint), offset_of!(StatusC, election_elapsed)], [102, 104]);
+    assert_eq!([offset_of!(ProgressC, state), offset_of!(ProgressC, learner)], [40, 46]);
 }

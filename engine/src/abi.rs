@@ -29,11 +29,7 @@ impl Slice {
 
     /// The caller vouches for pointer, length and lifetime.
     pub unsafe fn bytes<'a>(self) -> &'a [u8] {
-        if self.len == 0 {
-            &[]
-        } else {
-            slice::from_raw_parts(self.ptr, self.len)
-        }
+        if self.len == 0 { &[] } else { unsafe { slice::from_raw_parts(self.ptr, self.len) } }
     }
 }
 
@@ -47,7 +43,7 @@ pub struct Sink {
 impl Sink {
     pub unsafe fn put(&self, bytes: &[u8]) {
         if let Some(write) = self.write {
-            write(self.ctx, Slice::of(bytes));
+            unsafe { write(self.ctx, Slice::of(bytes)) };
         }
     }
 }

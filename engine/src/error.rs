@@ -3,12 +3,12 @@
 use std::any::Any;
 use std::cell::RefCell;
 use std::os::raw::c_int;
-use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 
 use raft::Error;
 
-use crate::abi::{Slice, ABI_VERSION};
+use crate::abi::{ABI_VERSION, Slice};
 use crate::node::Node;
 
 pub const OK: c_int = 0;
@@ -67,11 +67,8 @@ pub fn record_panic(payload: Box<dyn Any + Send>) {
 ///
 /// A panic may leave the node half changed. That is why nothing but `qr_free` gets at it again:
 /// this is what AssertUnwindSafe asserts.
-pub unsafe fn with(node: *mut Node, call: impl FnOnce(&mut Node) -> c_int) -> c_int {
-    if node.is_null() {
-        return BAD_ARG;
-    }
-    let node = &mut *node;
+pub fn with(node: Option<&mut Node>, call: impl FnOnce(&mut Node) -> c_int) -> c_int {
+    let Some(node) = node else { return BAD_ARG };
     if node.poisoned {
         return POISONED;
     }
@@ -90,13 +87,13 @@ pub unsafe fn with(node: *mut Node, call: impl FnOnce(&mut Node) -> c_int) -> c_
     }
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn qr_abi_version() -> u32 {
     ABI_VERSION
 }
 
 /// Makes panics be recorded instead of printed. The first call counts, more do no harm.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn qr_init() {
     static ONCE: Once = Once::new();
     ONCE.call_once(|| {
@@ -111,7 +108,7 @@ pub extern "C" fn qr_init() {
 }
 
 /// Text of the last failure on this thread; valid until the next call on this thread.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn qr_last_error() -> Slice {
     LAST_ERROR.with(|last| Slice::of(last.borrow().as_bytes()))
 }

@@ -6,7 +6,7 @@ use std::os::raw::c_int;
 use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2, Message, MessageType};
 use raft::{Raft, StateRole};
 
-use crate::error::{set_error, CONF_REFUSED, NOT_LEADER, OK, REFUSED_MSG, TRANSFERRING};
+use crate::error::{CONF_REFUSED, NOT_LEADER, OK, REFUSED_MSG, TRANSFERRING, set_error};
 use crate::node::Node;
 use crate::storage::Store;
 

@@ -16,9 +16,9 @@ use crate::probes;
 use crate::reads;
 use crate::transfers;
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_tick(node: *mut Node) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         if node.raw.raft.state != StateRole::Leader && guards::election_must_wait(node) {
             return OK;
         }
@@ -29,10 +29,10 @@ pub unsafe extern "C" fn qr_tick(node: *mut Node) -> c_int {
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
-    with(node, |node| {
-        let bytes = Bytes::copy_from_slice(message.bytes());
+    with(unsafe { node.as_mut() }, |node| {
+        let bytes = Bytes::copy_from_slice(unsafe { message.bytes() });
         let message = match Message::parse_from_carllerche_bytes(&bytes) {
             Ok(message) => message,
             Err(error) => return status_of(error.into()),
@@ -57,14 +57,14 @@ pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_campaign(node: *mut Node) -> c_int {
-    with(node, campaign)
+    with(unsafe { node.as_mut() }, campaign)
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_campaign_without_pre_vote(node: *mut Node) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         let pre_vote = std::mem::replace(&mut node.raw.raft.pre_vote, false);
         let status = campaign(node);
         node.raw.raft.pre_vote = pre_vote;
@@ -101,7 +101,7 @@ fn wake_voters(node: &mut Node) {
 }
 
 /// Appends `count` entries as one batch: one append message per follower instead of `count`.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_propose(
     node: *mut Node,
     data: *const Slice,
@@ -113,17 +113,17 @@ pub unsafe extern "C" fn qr_propose(
     if count == 0 || data.is_null() || first_index.is_null() || term.is_null() {
         return BAD_ARG;
     }
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         let verdict = guards::may_propose(node);
         if verdict != OK {
             return verdict;
         }
         let mut entries = Vec::with_capacity(count);
         for i in 0..count {
-            let context = if ctx.is_null() { Slice::EMPTY } else { *ctx.add(i) };
+            let context = if ctx.is_null() { Slice::EMPTY } else { unsafe { *ctx.add(i) } };
             entries.push(Entry {
-                data: Bytes::copy_from_slice((*data.add(i)).bytes()),
-                context: Bytes::copy_from_slice(context.bytes()),
+                data: Bytes::copy_from_slice(unsafe { (*data.add(i)).bytes() }),
+                context: Bytes::copy_from_slice(unsafe { context.bytes() }),
                 ..Default::default()
             });
         }
@@ -133,14 +133,14 @@ pub unsafe extern "C" fn qr_propose(
         message.set_entries(entries.into());
         let status = status_of_result(raft.step(message));
         if status == OK {
-            *first_index = raft.raft_log.last_index() + 1 - count as u64;
-            *term = raft.term;
+            unsafe { *first_index = raft.raft_log.last_index() + 1 - count as u64 };
+            unsafe { *term = raft.term };
         }
         status
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_propose_conf_change(
     node: *mut Node,
     conf_change_v2: Slice,
@@ -151,12 +151,12 @@ pub unsafe extern "C" fn qr_propose_conf_change(
     if index.is_null() || term.is_null() {
         return BAD_ARG;
     }
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         let verdict = guards::may_propose(node);
         if verdict != OK {
             return verdict;
         }
-        let change = match ConfChangeV2::parse_from_bytes(conf_change_v2.bytes()) {
+        let change = match ConfChangeV2::parse_from_bytes(unsafe { conf_change_v2.bytes() }) {
             Ok(change) => change,
             Err(error) => return status_of(error.into()),
         };
@@ -164,10 +164,11 @@ pub unsafe extern "C" fn qr_propose_conf_change(
         if verdict != OK {
             return verdict;
         }
-        let status = status_of_result(node.raw.propose_conf_change(ctx.bytes().to_vec(), change));
+        let context = unsafe { ctx.bytes() }.to_vec();
+        let status = status_of_result(node.raw.propose_conf_change(context, change));
         if status == OK {
-            *index = node.raw.raft.raft_log.last_index();
-            *term = node.raw.raft.term;
+            unsafe { *index = node.raw.raft.raft_log.last_index() };
+            unsafe { *term = node.raw.raft.term };
         }
         status
     })
@@ -175,15 +176,15 @@ pub unsafe extern "C" fn qr_propose_conf_change(
 
 /// For each committed configuration entry, before `qr_advance_apply_to` reaches it: the engine
 /// leaves a joint configuration inside that call.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_apply_conf_change(
     node: *mut Node,
     entry_type: u32,
     entry_data: Slice,
     conf_state: Sink,
 ) -> c_int {
-    with(node, |node| {
-        let data = entry_data.bytes();
+    with(unsafe { node.as_mut() }, |node| {
+        let data = unsafe { entry_data.bytes() };
         let applied = match entry_type {
             1 => ConfChange::parse_from_bytes(data)
                 .map_err(Error::from)
@@ -197,7 +198,7 @@ pub unsafe extern "C" fn qr_apply_conf_change(
         guards::step_down_if_unseated(node);
         match applied.and_then(|state| state.write_to_bytes().map_err(Error::from)) {
             Ok(bytes) => {
-                conf_state.put(&bytes);
+                unsafe { conf_state.put(&bytes) };
                 OK
             }
             Err(error) => status_of(error),
@@ -206,9 +207,9 @@ pub unsafe extern "C" fn qr_apply_conf_change(
 }
 
 /// The engine drops a read silently when it cannot be served; two of the reasons are told here.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_read_index(node: *mut Node, ctx: Slice) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         let raft = &node.raw.raft;
         if raft.leader_id == 0 {
             return NOT_LEADER;
@@ -217,14 +218,14 @@ pub unsafe extern "C" fn qr_read_index(node: *mut Node, ctx: Slice) -> c_int {
             set_error("nothing is committed in this term yet".into());
             return DROPPED;
         }
-        reads::ask(node, ctx.bytes().to_vec());
+        reads::ask(node, unsafe { ctx.bytes() }.to_vec());
         OK
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_transfer_leader(node: *mut Node, to: u64) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         if node.raw.raft.state != StateRole::Leader {
             return NOT_LEADER;
         }
@@ -238,26 +239,26 @@ pub unsafe extern "C" fn qr_transfer_leader(node: *mut Node, to: u64) -> c_int {
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_report_unreachable(node: *mut Node, id: u64) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         node.raw.report_unreachable(id);
         OK
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_report_snapshot(node: *mut Node, id: u64, failed: c_int) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         let status = if failed != 0 { SnapshotStatus::Failure } else { SnapshotStatus::Finish };
         node.raw.report_snapshot(id, status);
         OK
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_ping(node: *mut Node) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         node.resumed.clear();
         node.raw.ping();
         OK
@@ -266,9 +267,9 @@ pub unsafe extern "C" fn qr_ping(node: *mut Node) -> c_int {
 
 /// The leader of `term` has told somebody that its entry at `index` is committed. Has no effect unless
 /// this log has that entry.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_learn_commit(node: *mut Node, index: u64, term: u64) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         let raft = &mut node.raw.raft;
         if raft.state != StateRole::Leader {
             raft.raft_log.maybe_commit(index, term);
@@ -279,9 +280,9 @@ pub unsafe extern "C" fn qr_learn_commit(node: *mut Node, index: u64, term: u64)
 
 /// The process of the leader is known to be gone. Without this, a follower refuses votes until an
 /// election timeout has passed since it heard the leader.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_forget_leader(node: *mut Node) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         let raft = &mut node.raw.raft;
         if raft.state == StateRole::Follower && raft.leader_id != 0 {
             let term = raft.term;

@@ -1,15 +1,15 @@
 //! A node: its making and its end.
 
 use std::os::raw::{c_int, c_void};
-use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;
 
-use raft::prelude::{Config, RawNode, Ready};
 use raft::ReadOnlyOption;
+use raft::prelude::{Config, RawNode, Ready};
 
 use crate::abi::{ConfigC, LogFn, StorageC};
 use crate::determinism::SeededTimeouts;
-use crate::error::{record_panic, status_of, with, BAD_ARG, OK, POISONED};
+use crate::error::{BAD_ARG, OK, POISONED, record_panic, status_of, with};
 use crate::guards;
 use crate::log::logger;
 use crate::polls::Polls;
@@ -94,7 +94,7 @@ fn open(config: &ConfigC, store: Store, logger: &slog::Logger) -> raft::Result<B
     }))
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_new(
     config: *const ConfigC,
     storage: *const StorageC,
@@ -105,12 +105,12 @@ pub unsafe extern "C" fn qr_new(
     if config.is_null() || storage.is_null() || out.is_null() {
         return BAD_ARG;
     }
-    let config = &*config;
-    let store = Store::new(ptr::read(storage), config.applied);
+    let config = unsafe { &*config };
+    let store = Store::new(unsafe { ptr::read(storage) }, config.applied);
     let logger = logger(log, log_ctx, config.id);
     match catch_unwind(AssertUnwindSafe(|| open(config, store, &logger))) {
         Ok(Ok(node)) => {
-            *out = Box::into_raw(node);
+            unsafe { *out = Box::into_raw(node) };
             OK
         }
         Ok(Err(error)) => status_of(error),
@@ -122,15 +122,15 @@ pub unsafe extern "C" fn qr_new(
 }
 
 /// A poisoned node may be in any state; a panic while it is dropped is of no interest any more.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_free(node: *mut Node) {
     if !node.is_null() {
-        let _ = catch_unwind(AssertUnwindSafe(|| drop(Box::from_raw(node))));
+        let _ = catch_unwind(AssertUnwindSafe(|| drop(unsafe { Box::from_raw(node) })));
     }
 }
 
 /// Test only: panics inside the guard.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_test_panic(node: *mut Node) -> c_int {
-    with(node, |_| panic!("injected"))
+    with(unsafe { node.as_mut() }, |_| panic!("injected"))
 }

@@ -6,8 +6,8 @@
 //! It also sends one append beyond a full window for each such answer. Every read may cause a
 //! heartbeat, so only one answer of a member in each tick ends its pause.
 
-use raft::eraftpb::{Message, MessageType};
 use raft::ProgressState;
+use raft::eraftpb::{Message, MessageType};
 
 use crate::node::Node;
 

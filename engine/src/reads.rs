@@ -11,8 +11,8 @@
 //! Among more voters, a follower finds the rest of the majority itself (`polls.rs`).
 
 use bytes::Bytes;
-use raft::eraftpb::{Message, MessageType};
 use raft::StateRole;
+use raft::eraftpb::{Message, MessageType};
 
 use crate::node::Node;
 use crate::polls;

@@ -4,12 +4,12 @@ use std::os::raw::c_int;
 use std::ptr;
 
 use protobuf::Message as _;
+use raft::ReadState;
 use raft::eraftpb::{Entry, Message};
 use raft::prelude::Ready;
-use raft::ReadState;
 
 use crate::abi::{EntryC, HardStateC, MessageC, ReadC, ReadyView, Slice};
-use crate::error::{set_error, with, BAD_ARG, NO_READY, OK};
+use crate::error::{BAD_ARG, NO_READY, OK, set_error, with};
 use crate::guards;
 use crate::node::Node;
 
@@ -115,17 +115,17 @@ fn view_of(ready: &Ready, buf: &ReadyBuf, after_persist: bool) -> ReadyView {
     }
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_has_ready(node: *mut Node) -> c_int {
-    with(node, |node| if node.raw.has_ready() { OK } else { NO_READY })
+    with(unsafe { node.as_mut() }, |node| if node.raw.has_ready() { OK } else { NO_READY })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_take_ready(node: *mut Node, out: *mut ReadyView) -> c_int {
     if out.is_null() {
         return BAD_ARG;
     }
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         if node.pending.is_some() {
             set_error("the ready before was not advanced".into());
             return BAD_ARG;
@@ -141,22 +141,22 @@ pub unsafe extern "C" fn qr_take_ready(node: *mut Node, out: *mut ReadyView) -> 
         buf.fill(&mut ready, &messages);
         let view = view_of(&ready, &buf, after_persist);
         node.pending = Some(ready);
-        ptr::write(out, ReadyView { handle: Box::into_raw(buf), ..view });
+        unsafe { ptr::write(out, ReadyView { handle: Box::into_raw(buf), ..view }) };
         OK
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_ready_free(buf: *mut ReadyBuf) {
     if !buf.is_null() {
-        drop(Box::from_raw(buf));
+        drop(unsafe { Box::from_raw(buf) });
     }
 }
 
 /// What the ready wants stored can now be read through the storage callbacks, synced or not.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_advance_append(node: *mut Node) -> c_int {
-    with(node, |node| match node.pending.take() {
+    with(unsafe { node.as_mut() }, |node| match node.pending.take() {
         Some(ready) => {
             node.raw.advance_append_async(ready);
             OK
@@ -169,9 +169,9 @@ pub unsafe extern "C" fn qr_advance_append(node: *mut Node) -> c_int {
 }
 
 /// All readies up to `number` are synced. To be called before their persisted messages are sent.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_on_persist(node: *mut Node, number: u64) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         if node.pending.is_some() {
             set_error("the ready that was taken must be advanced first".into());
             return BAD_ARG;
@@ -181,9 +181,9 @@ pub unsafe extern "C" fn qr_on_persist(node: *mut Node, number: u64) -> c_int {
     })
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_advance_apply_to(node: *mut Node, applied: u64) -> c_int {
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         if !guards::may_apply_to(node, applied) {
             return BAD_ARG;
         }

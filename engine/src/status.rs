@@ -6,15 +6,15 @@ use std::ptr;
 use raft::StateRole;
 
 use crate::abi::{ProgressC, StatusC};
-use crate::error::{with, BAD_ARG, NOT_LEADER, OK};
+use crate::error::{BAD_ARG, NOT_LEADER, OK, with};
 use crate::node::Node;
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_status(node: *mut Node, out: *mut StatusC) -> c_int {
     if out.is_null() {
         return BAD_ARG;
     }
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         let raft = &node.raw.raft;
         let status = StatusC {
             id: raft.id,
@@ -37,13 +37,13 @@ pub unsafe extern "C" fn qr_status(node: *mut Node, out: *mut StatusC) -> c_int 
             election_elapsed: raft.election_elapsed as u32,
             randomized_timeout: raft.randomized_election_timeout() as u32,
         };
-        ptr::write(out, status);
+        unsafe { ptr::write(out, status) };
         OK
     })
 }
 
 /// Leader only. Fills up to `cap`, and sets `*count` to the number there is.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_progress(
     node: *mut Node,
     out: *mut ProgressC,
@@ -53,7 +53,7 @@ pub unsafe extern "C" fn qr_progress(
     if count.is_null() || (out.is_null() && cap > 0) {
         return BAD_ARG;
     }
-    with(node, |node| {
+    with(unsafe { node.as_mut() }, |node| {
         if node.raw.raft.state != StateRole::Leader {
             return NOT_LEADER;
         }
@@ -74,11 +74,11 @@ pub unsafe extern "C" fn qr_progress(
                     learner: conf.learners.contains(id) as u8,
                     pad: 0,
                 };
-                ptr::write(out.add(seen), progress);
+                unsafe { ptr::write(out.add(seen), progress) };
             }
             seen += 1;
         }
-        *count = seen;
+        unsafe { *count = seen };
         OK
     })
 }

@@ -38,7 +38,7 @@ fn check(answer: c_int) -> Result<()> {
 }
 
 unsafe extern "C" fn append_to_vec(ctx: *mut c_void, bytes: Slice) {
-    (*(ctx as *mut Vec<u8>)).extend_from_slice(bytes.bytes());
+    unsafe { (*(ctx as *mut Vec<u8>)).extend_from_slice(bytes.bytes()) };
 }
 
 fn sink_into(buffer: &mut Vec<u8>) -> Sink {
@@ -137,10 +137,10 @@ impl EntrySink {
 }
 
 /// Only inside the `entries` callback, once for each entry, in order; copies.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn qr_push_entry(sink: *mut EntrySink, entry: *const EntryC) {
-    let sink = &mut *sink;
-    let entry = &*entry;
+    let sink = unsafe { &mut *sink };
+    let entry = unsafe { &*entry };
     let entry_type = match entry.entry_type {
         0 => EntryType::EntryNormal,
         1 => EntryType::EntryConfChange,
@@ -154,8 +154,8 @@ pub unsafe extern "C" fn qr_push_entry(sink: *mut EntrySink, entry: *const Entry
         index: entry.index,
         term: entry.term,
         entry_type,
-        data: Bytes::copy_from_slice(entry.data.bytes()),
-        context: Bytes::copy_from_slice(entry.ctx.bytes()),
+        data: Bytes::copy_from_slice(unsafe { entry.data.bytes() }),
+        context: Bytes::copy_from_slice(unsafe { entry.ctx.bytes() }),
         ..Default::default()
     });
 }

@@ -1,7 +1,7 @@
 //! Unit tests through the ABI, over a small log in memory. What needs several replicas is tested
 //! in C++ (`src/consensus/`).
 
-use std::mem::{offset_of, MaybeUninit};
+use std::mem::{MaybeUninit, offset_of};
 use std::os::raw::{c_int, c_void};
 use std::ptr;
 
@@ -61,13 +61,14 @@ impl Log {
 }
 
 unsafe fn log<'a>(ctx: *mut c_void) -> &'a Log {
-    &*(ctx as *const Log)
+    unsafe { &*(ctx as *const Log) }
 }
 
 unsafe extern "C" fn initial_state(ctx: *mut c_void, out: *mut HardStateC, conf: Sink) -> c_int {
-    *out = log(ctx).hard_state;
-    let state = ConfState { voters: log(ctx).voters.clone(), ..Default::default() };
-    conf.put(&state.write_to_bytes().unwrap());
+    let log = unsafe { log(ctx) };
+    unsafe { *out = log.hard_state };
+    let state = ConfState { voters: log.voters.clone(), ..Default::default() };
+    unsafe { conf.put(&state.write_to_bytes().unwrap()) };
     OK
 }
 
@@ -78,7 +79,7 @@ unsafe extern "C" fn entries(
     _: u64,
     sink: *mut EntrySink,
 ) -> c_int {
-    let log = log(ctx);
+    let log = unsafe { log(ctx) };
     for index in (low..high).take(log.entries_pushed as usize) {
         let entry = EntryC {
             index,
@@ -88,23 +89,23 @@ unsafe extern "C" fn entries(
             data: Slice::EMPTY,
             ctx: Slice::EMPTY,
         };
-        qr_push_entry(sink, &entry);
+        unsafe { qr_push_entry(sink, &entry) };
     }
     log.answer
 }
 
 unsafe extern "C" fn term(ctx: *mut c_void, index: u64, out: *mut u64) -> c_int {
-    *out = log(ctx).term(index);
+    unsafe { *out = log(ctx).term(index) };
     OK
 }
 
 unsafe extern "C" fn first_index(_: *mut c_void, out: *mut u64) -> c_int {
-    *out = 6;
+    unsafe { *out = 6 };
     OK
 }
 
 unsafe extern "C" fn last_index(ctx: *mut c_void, out: *mut u64) -> c_int {
-    *out = log(ctx).last;
+    unsafe { *out = log(ctx).last };
     OK
 }
 

@@ -3,8 +3,8 @@
 //! The library drops that order while a committed change of members is not applied, and the leader
 //! does not repeat it. Giving it again is safe: the network could have duplicated the message.
 
-use raft::eraftpb::{Message, MessageType};
 use raft::StateRole;
+use raft::eraftpb::{Message, MessageType};
 
 use crate::node::Node;
 

@@ -2,8 +2,7 @@
 //!
 //! Sizes are asserted here and in C++ (`src/consensus/abi_test.cc`), offsets in the tests of both.
 
-use std::mem::size_of;
-use std::os::raw::{c_int, c_void};
+use std::ffi::{c_int, c_void};
 use std::{ptr, slice};
 
 use crate::ready::ReadyBuf;

@@ -2,7 +2,7 @@
 
 use std::any::Any;
 use std::cell::RefCell;
-use std::os::raw::c_int;
+use std::ffi::c_int;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Once;
 
@@ -25,15 +25,15 @@ pub const NO_READY: c_int = 10;
 pub const TRANSFERRING: c_int = 11;
 pub const POISONED: c_int = 100;
 
-thread_local!(static LAST_ERROR: RefCell<String> = RefCell::new(String::new()));
+thread_local!(static LAST_ERROR: RefCell<String> = const { RefCell::new(String::new()) });
 
 pub fn set_error(text: String) {
-    LAST_ERROR.with(|last| *last.borrow_mut() = text)
+    LAST_ERROR.set(text)
 }
 
 #[cfg(test)]
 pub fn last_error() -> String {
-    LAST_ERROR.with(|last| last.borrow().clone())
+    LAST_ERROR.with_borrow(String::clone)
 }
 
 /// The status for an error of the engine; remembers its text.
@@ -59,8 +59,8 @@ pub fn status_of_result(result: raft::Result<()>) -> c_int {
 pub fn record_panic(payload: Box<dyn Any + Send>) {
     let text = payload.downcast_ref::<String>().cloned();
     let text = text.or_else(|| payload.downcast_ref::<&str>().map(|s| s.to_string()));
-    let place = LAST_ERROR.with(|last| last.borrow().clone());
-    set_error(format!("panic: {} {}", text.unwrap_or_default(), place));
+    let place = LAST_ERROR.with_borrow(String::clone);
+    set_error(format!("panic: {} {place}", text.unwrap_or_default()));
 }
 
 /// Runs `call` on a node that is not poisoned; poisons it if `call` panics.
@@ -101,7 +101,7 @@ pub extern "C" fn qr_init() {
             let place = info.location().map(|at| format!("at {}:{}", at.file(), at.line()));
             set_error(place.unwrap_or_default());
             if cfg!(test) {
-                eprintln!("{}", info); // A failed assertion is a panic too.
+                eprintln!("{info}"); // A failed assertion is a panic too.
             }
         }))
     });
@@ -110,5 +110,5 @@ pub extern "C" fn qr_init() {
 /// Text of the last failure on this thread; valid until the next call on this thread.
 #[unsafe(no_mangle)]
 pub extern "C" fn qr_last_error() -> Slice {
-    LAST_ERROR.with(|last| Slice::of(last.borrow().as_bytes()))
+    LAST_ERROR.with_borrow(|last| Slice::of(last.as_bytes()))
 }

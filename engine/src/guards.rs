@@ -1,7 +1,7 @@
 //! What we refuse although the engine would take it, and why. Each has a probe in
 //! `src/consensus/*_probe_test.cc`.
 
-use std::os::raw::c_int;
+use std::ffi::c_int;
 
 use raft::eraftpb::{ConfChangeSingle, ConfChangeType, ConfChangeV2, Message, MessageType};
 use raft::{Raft, StateRole};
@@ -55,7 +55,7 @@ pub fn is_stale_rejection(node: &Node, message: &Message) -> bool {
             .raft
             .prs()
             .get(message.from)
-            .map_or(false, |peer| message.reject_hint < peer.matched)
+            .is_some_and(|peer| message.reject_hint < peer.matched)
 }
 
 pub fn may_propose(node: &Node) -> c_int {
@@ -88,7 +88,7 @@ pub fn may_change_conf(node: &Node, change: &ConfChangeV2) -> c_int {
     } else {
         return OK;
     };
-    set_error(format!("configuration change refused: {}", why));
+    set_error(format!("configuration change refused: {why}"));
     CONF_REFUSED
 }
 

@@ -1,6 +1,6 @@
 //! What goes into a node: ticks, messages, proposals, reads, reports.
 
-use std::os::raw::c_int;
+use std::ffi::c_int;
 
 use bytes::Bytes;
 use protobuf::Message as _;
@@ -43,10 +43,7 @@ pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
         if guards::is_stale_rejection(node, &message) || reads::intercept(node, &message) {
             return OK;
         }
-        let message = match polls::filter(node, message) {
-            Some(message) => message,
-            None => return OK,
-        };
+        let Some(message) = polls::filter(node, message) else { return OK };
         transfers::note(node, &message);
         let may_restore = message.get_msg_type() == MessageType::MsgSnapshot;
         let status = status_of_result(probes::step(node, message));
@@ -233,7 +230,7 @@ pub unsafe extern "C" fn qr_transfer_leader(node: *mut Node, to: u64) -> c_int {
         if node.raw.raft.lead_transferee == Some(to) {
             OK
         } else {
-            set_error(format!("replica {} cannot take leadership", to));
+            set_error(format!("replica {to} cannot take leadership"));
             DROPPED
         }
     })

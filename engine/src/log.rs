@@ -1,7 +1,7 @@
 //! The engine's log lines, handed to a callback of the host.
 
+use std::ffi::{c_int, c_void};
 use std::fmt::{Arguments, Write};
-use std::os::raw::{c_int, c_void};
 
 use crate::abi::{LogFn, Slice};
 
@@ -16,7 +16,7 @@ struct Pairs(String);
 
 impl slog::Serializer for Pairs {
     fn emit_arguments(&mut self, key: slog::Key, value: &Arguments) -> slog::Result {
-        let _ = write!(self.0, " {}={}", key, value); // Writing to a String does not fail.
+        let _ = write!(self.0, " {key}={value}"); // Writing to a String does not fail.
         Ok(())
     }
 }

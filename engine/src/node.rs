@@ -1,6 +1,6 @@
 //! A node: its making and its end.
 
-use std::os::raw::{c_int, c_void};
+use std::ffi::{c_int, c_void};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr;
 

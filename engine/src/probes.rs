@@ -61,7 +61,7 @@ fn resumes_again(node: &mut Node, message: &Message) -> bool {
     let raft = &node.raw.raft;
     let resumes = message.get_msg_type() == MessageType::MsgHeartbeatResponse
         && message.term == raft.term
-        && raft.prs().get(message.from).map_or(false, |member| member.is_paused());
+        && raft.prs().get(message.from).is_some_and(|member| member.is_paused());
     let again = resumes && node.resumed.contains(&message.from);
     if resumes && !again {
         node.resumed.push(message.from);
@@ -73,7 +73,7 @@ fn would_repeat(node: &Node, message: &Message) -> bool {
     let raft = &node.raw.raft;
     let is_next = |probe: &LargeProbe| {
         let member = raft.prs().get(probe.to);
-        member.map_or(false, |m| m.state == ProgressState::Probe && m.next_idx == probe.index)
+        member.is_some_and(|m| m.state == ProgressState::Probe && m.next_idx == probe.index)
     };
     message.get_msg_type() == MessageType::MsgHeartbeatResponse
         && message.term == raft.term

@@ -1,6 +1,6 @@
 //! What comes out of a node, and the acknowledgements that follow.
 
-use std::os::raw::c_int;
+use std::ffi::c_int;
 use std::ptr;
 
 use protobuf::Message as _;

@@ -1,6 +1,6 @@
 //! Looking at a node without changing it.
 
-use std::os::raw::c_int;
+use std::ffi::c_int;
 use std::ptr;
 
 use raft::StateRole;

@@ -1,6 +1,6 @@
 //! The engine's `Storage`, answered by callbacks of the host.
 
-use std::os::raw::{c_int, c_void};
+use std::ffi::{c_int, c_void};
 
 use bytes::Bytes;
 use protobuf::Message as _;
@@ -26,7 +26,7 @@ fn store_error(answer: c_int) -> Error {
         4 => StorageError::SnapshotOutOfDate,
         5 => StorageError::SnapshotTemporarilyUnavailable,
         ANSWER_MALFORMED => StorageError::Other("storage callback gave a malformed answer".into()),
-        n => StorageError::Other(format!("storage callback returned {}", n).into()),
+        n => StorageError::Other(format!("storage callback returned {n}").into()),
     })
 }
 

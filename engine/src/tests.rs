@@ -1,8 +1,8 @@
 //! Unit tests through the ABI, over a small log in memory. What needs several replicas is tested
 //! in C++ (`src/consensus/`).
 
+use std::ffi::{c_int, c_void};
 use std::mem::{MaybeUninit, offset_of};
-use std::os::raw::{c_int, c_void};
 use std::ptr;
 
 use protobuf::Message as _;
@@ -182,8 +182,7 @@ impl Fixture {
     fn propose_change(&self, changes: &[(u64, ConfChangeType)]) -> c_int {
         let mut change = ConfChangeV2::default();
         for (id, kind) in changes {
-            let mut single = ConfChangeSingle::default();
-            single.node_id = *id;
+            let mut single = ConfChangeSingle { node_id: *id, ..Default::default() };
             single.set_change_type(*kind);
             change.mut_changes().push(single);
         }

@@ -28,7 +28,7 @@ endif()
 set(QUORATE_CARGO_TARGET_DIR ${default_cargo_dir} CACHE PATH "Where cargo builds the engine")
 
 set(engine_sources Cargo.toml Cargo.lock)
-foreach(source abi determinism error guards input lib log node probes reads ready status storage tests transfers)
+foreach(source abi determinism error guards input lib log node polls probes reads ready status storage tests transfers)
   list(APPEND engine_sources src/${source}.rs)
 endforeach()
 list(TRANSFORM engine_sources PREPEND ${engine_dir}/)

@@ -22,6 +22,9 @@ foreach(module base env http_client peer net grpc git objects query kv consensus
   endif()
 endforeach()
 
+# tools/install makes this virtual environment. Only running a test needs it, so configuring does not look for it.
+set(test_python ${PROJECT_SOURCE_DIR}/build/python/bin/python3)
+
 add_subdirectory(bench)
 if(NOT BUILD_TESTING)
   include(QuorateInstall)
@@ -31,24 +34,23 @@ if(BUILD_TESTING)
   add_subdirectory(test/scenarios/runner)
 endif()
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME tidy.layers
-         COMMAND ${Python3_EXECUTABLE} tools/check_layers.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.flags COMMAND ${Python3_EXECUTABLE} tools/check_flags.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+         COMMAND ${test_python} tools/check_layers.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.flags COMMAND ${test_python} tools/check_flags.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.scenarios
-         COMMAND ${Python3_EXECUTABLE} tools/check_scenarios --build ${CMAKE_BINARY_DIR}
+         COMMAND ${test_python} tools/check_scenarios --build ${CMAKE_BINARY_DIR}
          WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 add_test(NAME tidy.check_scenarios
-         COMMAND ${Python3_EXECUTABLE} tools/check_scenarios_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.tool COMMAND ${Python3_EXECUTABLE} tools/tidy_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+         COMMAND ${test_python} tools/check_scenarios_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.tool COMMAND ${test_python} tools/tidy_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(tidy.tool PROPERTIES LABELS tidy SKIP_RETURN_CODE 77)
-add_test(NAME tidy.run_tests COMMAND ${Python3_EXECUTABLE} tools/run_tests_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.check_chains COMMAND ${Python3_EXECUTABLE} tools/check_chains_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.references COMMAND /usr/bin/python3 tools/references.py --check --program $<TARGET_FILE:quorate> WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.chart COMMAND ${Python3_EXECUTABLE} tools/chart.py --check WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
-add_test(NAME tidy.manual_tools COMMAND /usr/bin/python3 tools/manual_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.run_tests COMMAND ${test_python} tools/run_tests_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.check_chains COMMAND ${test_python} tools/check_chains_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.references COMMAND ${test_python} tools/references.py --check --program $<TARGET_FILE:quorate> WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.chart COMMAND ${test_python} tools/chart.py --check WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.manual_tools COMMAND ${test_python} tools/manual_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 set_tests_properties(tidy.references tidy.chart tidy.manual_tools PROPERTIES LABELS tidy)
-add_test(NAME tidy.release_check COMMAND ${Python3_EXECUTABLE} tools/release_check_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
+add_test(NAME tidy.release_check COMMAND ${test_python} tools/release_check_test.py WORKING_DIRECTORY ${PROJECT_SOURCE_DIR})
 # What tools/run and the package configure: no target may need what only tests have.
 add_test(NAME tidy.without_tests
   COMMAND ${CMAKE_COMMAND} -S ${PROJECT_SOURCE_DIR} -B ${PROJECT_BINARY_DIR}/without_tests -G Ninja

@@ -119,20 +119,27 @@ install_packages() {
   }
 }
 
-# make_python_tools FOLDER
+# make_python_tools PYTHON FOLDER
 make_python_tools() {
   say "installing $(grep --invert-match '^#' tools/python-tools.txt | xargs)"
-  /usr/bin/python3 -m venv "$1" && "$1/bin/pip" install --quiet --disable-pip-version-check --requirement tools/python-tools.txt
+  "$1" -m venv "$2" && "$2/bin/pip" install --quiet --disable-pip-version-check --requirement tools/python-tools.txt
 }
 
-# What tools/python-tools.txt pins. build/python is a link to it, because a virtual environment cannot move.
+# Installs the packages of tools/python-tools.txt for the Python of .python-version, and puts that environment first in the PATH.
+# build/python is a link into the cache, because a virtual environment cannot move.
 install_python_tools() {
-  local folder
-  folder=$(cached python "$(/usr/bin/python3 --version; cat tools/python-tools.txt)" make_python_tools) ||
-    die "the Python tools of tools/python-tools.txt could not be installed"
-  [[ $(readlink build/python) != "$folder" ]] || return 0
-  rm -rf build/python
-  ln --symbolic "$folder" build/python
+  local version python identity folder
+  version=$(<.python-version)
+  python=python$version
+  identity=$("$python" -c 'import os, sys; print(sys.version, os.path.realpath(sys.base_prefix))') ||
+    die "the tests and checks need Python $version, and the PATH has no working $python"
+  folder=$(cached python "$identity $(<tools/python-tools.txt)" make_python_tools "$python") ||
+    die "the Python packages of tools/python-tools.txt could not be installed"
+  if [[ $(readlink build/python) != "$folder" ]]; then
+    rm -rf build/python
+    ln --symbolic "$folder" build/python
+  fi
+  PATH=$PWD/build/python/bin:$PATH
 }
 
 # unpack_servers PRESET: the servers that end-to-end tests start, and promtool. An old list of packages names files that are gone.

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!build/python/bin/python3
 """Rewrites the generated pages of docs/reference. Run it at the top of the tree. Only the page of commands needs a build.
 
 page                    where to edit

@@ -3,12 +3,7 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-python=$source_dir/build/python/bin/python
-"$python" -c 'import moto.server' 2>/dev/null || {
-  echo 'moto is not here; tools/install test installs it'
-  exit 77
-}
-"$python" "$source_dir/test/e2e/bucket.py" "$work/credentials" "$work/endpoint" >"$work/bucket.log" 2>&1 &
+python3 "$source_dir/test/e2e/bucket.py" "$work/credentials" "$work/endpoint" >"$work/bucket.log" 2>&1 &
 bucket_pid=$!
 trap 'kill "$bucket_pid"; cleanup' EXIT
 runs() { test -s "$work/endpoint"; }

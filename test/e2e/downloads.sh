@@ -38,7 +38,7 @@ test_expect_success 'all formats have the LFS files of a checkout' '
   get team/tool/archive/v1.tar.gz | gzip --decompress | cmp - v1.tar && get team/tool/archive/v1.tar.bz2 | bzip2 --decompress | cmp - v1.tar &&
   get team/tool/archive/v1.zip >v1.zip && unzip -q v1.zip -d zip && tar --extract --file v1.tar && cmp tool-v1/art/large.bin w/art/large.bin &&
   diff --recursive --no-dereference --exclude "a+b*" tool-v1 zip/tool-v1 && test -x zip/tool-v1/run &&
-  PYTHONUTF8=1 python3 -m zipfile --list v1.zip | grep "a+b é *$(TZ=UTC git -C w log -1 --format=%cd --date=format-local:"%F %H:%M" v1)"'
+  python3 -m zipfile --list v1.zip | grep "a+b é *$(TZ=UTC git -C w log -1 --format=%cd --date=format-local:"%F %H:%M" v1)"'
 
 test_expect_success 'the parameter lfs chooses between file and pointer' '
   get team/tool/raw/v1/art/large.bin | cmp - w/art/large.bin && get "team/tool/raw/v1/art/large.bin?lfs=false" | cmp - w/pointer &&

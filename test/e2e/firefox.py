@@ -8,6 +8,8 @@ import threading
 from pathlib import Path
 from typing import Any
 
+import websocket
+
 PREFERENCES = {
     "network.dns.disabled": True,  # It reaches only the addresses that a test names.
     "network.proxy.type": 0,
@@ -17,8 +19,6 @@ PREFERENCES = {
 
 class Firefox:
     def __init__(self, profile: str, accepts_questions: bool) -> None:
-        import websocket  # Only the slow tests install it.
-
         Path(profile, "user.js").write_text("".join(f'user_pref("{name}", {json.dumps(value)});\n' for name, value in PREFERENCES.items()))
         # scheme() needs the access to the system.
         options = ["--headless", "--no-remote", "--profile", profile, "--remote-debugging-port=0", "--remote-allow-system-access"]

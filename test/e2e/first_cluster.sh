@@ -13,6 +13,7 @@ mkdir -p "$build_folder" && QUORATE=$build_folder/src/server/quorate unpack hapr
 # The service has an account of its own, so one user id is not enough.
 accounts=()
 ((EUID == 0)) || accounts=(--map-root-user --map-auto)
+# The imitated machines have only the system's programs, so their systemctl uses the Python that git-filter-repo brings.
 isolate 'overlayfs, dpkg, systemd-sysusers, and root or subordinate user ids' '
   which dpkg deb-systemd-invoke systemd-sysusers >/dev/null && test -x /usr/bin/python3 &&
   setpriv --reuid 999 true && mount -t tmpfs none /run && mkdir /run/upper /run/work &&

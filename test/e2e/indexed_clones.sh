@@ -51,8 +51,8 @@ test_expect_success 'a clone without trees fetches them for its checkout' '
   git clone --quiet --filter=tree:0 "$url/a.git" lazy && diff --recursive --exclude=.git a lazy && same "$(processes)" 0'
 
 test_expect_success 'dulwich and libgit2 clone it' '
-  /usr/bin/python3 -c "import sys; from dulwich import porcelain; porcelain.clone(sys.argv[1], \"by-dulwich\")" "$url/a.git" 2>/dev/null &&
-  /usr/bin/python3 -c "import sys, pygit2; pygit2.clone_repository(sys.argv[1], \"by-libgit2\")" "$url/a.git" &&
+  python3 -c "import sys; from dulwich import porcelain; porcelain.clone(sys.argv[1], \"by-dulwich\")" "$url/a.git" 2>/dev/null &&
+  python3 -c "import sys, pygit2; pygit2.clone_repository(sys.argv[1], \"by-libgit2\")" "$url/a.git" &&
   git -C by-dulwich fsck --strict && git -C by-libgit2 fsck --strict && same "$(processes)" 0'
 
 test_expect_success 'a filter that the configuration forbids is refused' '

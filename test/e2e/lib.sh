@@ -17,6 +17,8 @@ set -uo pipefail
 [[ ${QUORATE_BROWSER:-} != firefox ]] || command -v firefox-esr >/dev/null || { echo "skipped: run tools/install firefox"; exit 77; }
 
 source_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
+[[ -x $source_dir/build/python/bin/python3 ]] || { echo "build/python is missing: run tools/install test" >&2; exit 1; }
+PATH=$source_dir/build/python/bin:$PATH
 QUORATE=${QUORATE:-$source_dir/build/dev/src/server/quorate}
 work=$(mktemp -d "${TMPDIR:-/tmp}/quorate-e2e.XXXXXX")
 data=$work/data
@@ -321,8 +323,8 @@ wait_for_all() {
   return "$status"
 }
 
-# in_browser SCRIPT ARGUMENT...: runs the scenarios of test/e2e/SCRIPT. Debian's Python has the library that drives Firefox.
-in_browser() { /usr/bin/python3 -B "$source_dir/test/e2e/$1" "${@:2}"; }
+# in_browser SCRIPT ARGUMENT...: runs the scenarios of test/e2e/SCRIPT.
+in_browser() { python3 -B "$source_dir/test/e2e/$1" "${@:2}"; }
 
 # test_commit DIR FILE [TEXT]: one more commit in DIR.
 test_commit() {

@@ -8,7 +8,7 @@ source "$(dirname "$0")/unpacked.sh"
 cd "$work" && "$QUORATE" cluster certificates tls --node 127.0.0.1 >/dev/null && mkdir id && echo secret >id/secret || exit 1
 export CURL_CA_BUNDLE=$work/tls/ca.crt
 free_port >1.http && start_member 1 && start_nginx /git || exit 1
-/usr/bin/python3 "$source_dir/test/e2e/provider.py" "$work/id" "$work"/tls/127.0.0.1.{crt,key} "$proxy/api/v1/session/callback" 2>id/log &
+python3 "$source_dir/test/e2e/provider.py" "$work/id" "$work"/tls/127.0.0.1.{crt,key} "$proxy/api/v1/session/callback" 2>id/log &
 pid[provider]=$!
 eventually test -s id/issuer && echo '{"sub":"1","preferred_username":"bob","groups":["Staff"]}' >id/person || exit 1
 cat >quorate.toml <<EOF

@@ -8,7 +8,7 @@ source "$(dirname "$0")/sshd.sh"
 cd "$work" && "$QUORATE" cluster certificates tls --node 127.0.0.1 >/dev/null && mkdir id.d && echo secret >id.d/secret || exit 1
 export CURL_CA_BUNDLE=$work/tls/ca.crt GIT_SSL_CAINFO=$work/tls/ca.crt
 free_port >1.http && start_member 1 --zone 1 && start_nginx /git || exit 1
-/usr/bin/python3 "$source_dir/test/e2e/provider.py" "$work/id.d" "$work"/tls/127.0.0.1.{crt,key} "$proxy/api/v1/session/callback" 2>id.d/log &
+python3 "$source_dir/test/e2e/provider.py" "$work/id.d" "$work"/tls/127.0.0.1.{crt,key} "$proxy/api/v1/session/callback" 2>id.d/log &
 pid[provider]=$!
 eventually test -s id.d/issuer || exit 1
 cat >common.toml <<EOF

@@ -1,5 +1,5 @@
-#!/usr/bin/python3
-"""Runs the OpenID Connect provider of the package python3-django-oauth-toolkit on loopback.
+#!/usr/bin/env python3
+"""Runs the OpenID Connect provider of the package django-oauth-toolkit on loopback.
 
 usage: provider.py FOLDER CERTIFICATE KEY REDIRECT_URI...
 

@@ -8,7 +8,7 @@ source "$(dirname "$0")/unpacked.sh"
 "$QUORATE" cluster certificates "$work/tls" --node 127.0.0.1 >/dev/null && mkdir "$work/id" && echo 'a+b/c:d%e' >"$work/id/secret" || exit 1
 export CURL_CA_BUNDLE=$work/tls/ca.crt
 free_port >"$work/1.http" && start_member 1 && start_nginx /git || exit 1
-/usr/bin/python3 "$source_dir/test/e2e/provider.py" "$work/id" "$work"/tls/127.0.0.1.{crt,key} "$proxy/api/v1/session/callback" 2>"$work/id/log" &
+python3 "$source_dir/test/e2e/provider.py" "$work/id" "$work"/tls/127.0.0.1.{crt,key} "$proxy/api/v1/session/callback" 2>"$work/id/log" &
 pid[provider]=$!
 eventually test -s "$work/id/issuer" || exit 1
 cat >"$work/quorate.toml" <<EOF

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/python/bin/python3
 """Tests the Helm chart against the control plane of Kubernetes. See README.md."""
 
 import argparse

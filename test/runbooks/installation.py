@@ -18,7 +18,6 @@ from neighbours import Neighbours
 from programs import from_manual, run, token_in
 from slow_links import SlowLinks
 
-BUCKET_PYTHON = clients.ROOT / "build/python/bin/python"
 CONFIG = """
 [limits]
 open_partitions = 8  # Fewer than there are repositories, so some always sleep.
@@ -114,7 +113,7 @@ class Installation:
     def start_neighbours(self):
         scripts, endpoint = clients.ROOT / "test/e2e", self.folder / "endpoint"
         with (self.folder / "neighbours.log").open("w") as log:
-            self.neighbours.append(subprocess.Popen([BUCKET_PYTHON, scripts / "bucket.py", self.folder / "credentials", endpoint], stderr=log))
+            self.neighbours.append(subprocess.Popen([sys.executable, scripts / "bucket.py", self.folder / "credentials", endpoint], stderr=log))
             self.neighbours.append(subprocess.Popen([sys.executable, scripts / "old_server.py", self.folder], stdout=subprocess.PIPE, stderr=log))
         self.other_server = self.neighbours[-1].stdout.readline().decode().strip()
         url = wait_for("the bucket", lambda: endpoint.exists() and endpoint.read_text())

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/python/bin/python3
 """Follows the runbooks of the manual on one seeded data set, and compares the cluster after each with all that was acknowledged."""
 
 import argparse
@@ -20,7 +20,7 @@ from costs import BUDGETS, check_costs, object_bytes
 from data_runbooks import export_and_import, purge, repair_damage, restore_everything, restore_repository
 from disks import Disks, enter_own_mounts
 from expectations import isolate_git
-from installation import BUCKET_PYTHON, Installation
+from installation import Installation
 from launcher import Failure, make_folder, wait_for
 from node_runbooks import add_and_remove_node, change_replicas, recover, replace_disk, replace_node
 
@@ -112,9 +112,6 @@ def main():
     parser.add_argument("--figures", type=Path, metavar="FILE", help="append a line of JSON for each runbook, with sizes in bytes")
     parser.add_argument("--keep", action="store_true", help="keep the data and the logs after a failure")
     options = parser.parse_args()
-    if not BUCKET_PYTHON.exists():
-        print("moto is not here; tools/install test installs it")
-        return 77
     disks = Disks(can_mount=enter_own_mounts())
     if not disks.can_mount:
         print("this user cannot mount a tmpfs, so the disks have no size, and the test counts as skipped")

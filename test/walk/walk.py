@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!build/python/bin/python3
 """Sends a sample of every route and RPC to a cluster under one condition, and checks what each answer promises."""
 
 import argparse

@@ -42,7 +42,7 @@ start_rails() {
 }
 
 start_front() {
-  /usr/bin/python3 -B "$helpers/front.py" >"$work/front.port" 2>>"$work/front.log" &
+  python3 -B "$helpers/front.py" >"$work/front.port" 2>>"$work/front.log" &
   pid[front]=$!
   eventually test -s "$work/front.port"
 }

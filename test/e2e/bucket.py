@@ -6,43 +6,13 @@ While the file ENDPOINT.refuses exists, each download of a pack is refused.
 """
 
 import os
-import re
 import sys
 import threading
-import urllib.parse
 
 os.environ["INITIAL_NO_AUTH_ACTION_COUNT"] = "4"  # The calls below. Before the import.
 
 import boto3
-from moto.iam.access_control import IAMRequestBase
-from moto.s3.responses import S3Response
 from moto.server import ThreadedMotoServer
-
-_create = IAMRequestBase._create_aws_request
-
-
-# moto decodes the query before it checks the signature, so no client can name a folder. This encodes it again.
-def _create_encoded(request: IAMRequestBase):
-    made = _create(request)
-    path, _, query = made.url.partition("?")
-    pairs = [part.partition("=") for part in query.split("&") if part]
-    encoded = "&".join(f"{name}={urllib.parse.quote(value, safe='-_.~')}" for name, _, value in pairs)
-    made.url = path + ("?" + encoded if encoded else "")
-    return made
-
-
-IAMRequestBase._create_aws_request = _create_encoded
-_get_versioning = S3Response.get_bucket_versioning
-
-
-# moto gives this answer another root element than S3 does.
-def _get_versioning_like_s3(response: S3Response):
-    status, headers, body = _get_versioning(response)
-    text = body.decode() if isinstance(body, bytes) else body
-    return status, headers, re.sub(r"GetBucketVersioning\w+", "VersioningConfiguration", text)
-
-
-S3Response.get_bucket_versioning = _get_versioning_like_s3
 
 
 def refuse_packs_on_request(server: ThreadedMotoServer, trigger: str) -> None:

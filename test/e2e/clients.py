@@ -23,7 +23,7 @@ def with_dulwich(url, token, folder):
     porcelain.push(repo, url, ":refs/heads/gone", **quiet, **access)
     porcelain.push(repo, url.replace(".git", "-dulwich.git"), "refs/heads/main", **quiet, **access)
     porcelain.fetch(repo, url, **quiet, **access)
-    refs = porcelain.ls_remote(url, **access)
+    refs = porcelain.ls_remote(url, **access).refs
     return {name.decode(): value.decode() for name, value in refs.items()}
 
 
@@ -42,7 +42,7 @@ def with_pygit2(url, token, folder):
     origin.push([":refs/heads/gone"], callbacks=access)
     repo.remotes.create("new", url.replace(".git", "-pygit2.git")).push(["refs/heads/main"], callbacks=access)
     origin.fetch(callbacks=access)
-    return {ref["name"]: str(ref["oid"]) for ref in origin.ls_remotes(callbacks=access)}
+    return {ref.name: str(ref.oid) for ref in origin.list_heads(callbacks=access)}
 
 
 def main():

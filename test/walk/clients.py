@@ -167,7 +167,7 @@ def grpc(node, rpc, requests, confirmation="", side_input=b""):
         return Answer(OF_GRPC_STATUS.get(status, Verdict.UNKNOWN if b"outcome unknown" in text else Verdict.BROKEN), f"gRPC {status}", text)
     responses = [response_class.FromString(response) for response in call.responses]
     if not side_input:
-        output = " ".join(text_format.MessageToString(response, as_one_line=True) for response in responses).encode()
+        output = " ".join(text_format.MessageToString(response, as_one_line=True, as_utf8=False) for response in responses).encode()
     if rpc.endswith(("/PostReceivePack", "/SSHReceivePack")):
         return Answer(judge_report(output), "gRPC 0", output)
     refuses = any(field.name in REFUSING_FIELDS for response in responses for field, _ in response.ListFields())

@@ -26,7 +26,7 @@ class Load:
         self.cpu = server.cpu_seconds()
         self.process = subprocess.Popen(arguments, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
-    def __enter__(self) -> "Load":
+    def __enter__(self) -> Load:
         return self
 
     def __exit__(self, *_: object) -> None:

@@ -58,7 +58,7 @@ class MemoryWatch:
     def sample(self) -> None:
         self.growth = max(self.growth, *(family_bytes(server) - before for server, before in self.before.items()))
 
-    def __enter__(self) -> "MemoryWatch":
+    def __enter__(self) -> MemoryWatch:
         self.thread.start()
         return self
 

@@ -115,5 +115,5 @@ def write_rows(
     for work, options in (("a clone", ()), ("a clone of main", ("--single-branch", "--branch=main"))):
         sent, least = (clone_bytes(f"{url}/writes.git", folder / "clone", *options) for url in urls)
         size_row(bench, f"writes: bytes of {work}", sent, least)
-    for server in (servers.pop(), servers.pop()):
-        server.stop()
+    for started in (servers.pop(), servers.pop()):
+        started.stop()

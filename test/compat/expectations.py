@@ -13,7 +13,7 @@ def covers(now: object, then: object) -> bool:
     if isinstance(then, dict):
         return isinstance(now, dict) and all(key in now and covers(now[key], value) for key, value in then.items())
     if isinstance(then, list):
-        return isinstance(now, list) and len(now) == len(then) and all(map(covers, now, then))
+        return isinstance(now, list) and len(now) == len(then) and all(map(covers, now, then, strict=True))
     return now == then
 
 

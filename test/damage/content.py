@@ -23,7 +23,7 @@ class Push:
     file: bytes = b""  # What the path `file` has afterwards.
     lfs_files: tuple[bytes, ...] = ()
 
-    def undone(self) -> "Push":
+    def undone(self) -> Push:
         return Push(self.ref, self.new, self.old)
 
 

@@ -73,7 +73,7 @@ class Node(launcher.Node):
 class Cluster:
     """Has the folders `node1`, `node2`, ... and `archive`. The end of a `with` block kills the nodes."""
 
-    def __init__(self, product: Product, folder: Path, victim: int = 0, copy_of: "Cluster | None" = None) -> None:
+    def __init__(self, product: Product, folder: Path, victim: int = 0, copy_of: Cluster | None = None) -> None:
         product = Product(product.binary, dict(product.variables))
         self.product, self.folder, self.archive = product, folder, folder / "archive"
         self.nodes = {number: Node(product, folder / f"node{number}") for number in FOUNDERS}
@@ -109,7 +109,7 @@ class Cluster:
         self.nodes[number] = Node(self.product, self.folder / f"node{number}")
         self.nodes[number].start(self.join, self.archive)
 
-    def status(self) -> "Status":
+    def status(self) -> Status:
         self.witness.check_running()
         return Status(self, json.loads(self.witness.request("GET", "/api/v1/cluster")))
 

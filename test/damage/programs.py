@@ -5,12 +5,10 @@ import subprocess
 import time
 from collections.abc import Callable
 from pathlib import Path
-from typing import TypeVar
 
 from launcher import ENVIRONMENT, PATIENCE, Failure, interrupted
 
 GRACE = 30  # Seconds for what a fault may prevent. Their end never fails a case.
-T = TypeVar("T")
 
 
 class RefusedError(Exception):
@@ -56,7 +54,7 @@ def refusal_of(action: Callable[..., object], *arguments: object) -> str:
     return ""
 
 
-def eventually(action: Callable[..., T], *arguments: object, seconds: float = PATIENCE) -> T:
+def eventually[T](action: Callable[..., T], *arguments: object, seconds: float = PATIENCE) -> T:
     """Repeats the action while it is refused. The last attempt begins after `seconds`, however long the others took."""
     begun = time.monotonic()
     while True:

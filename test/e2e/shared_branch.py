@@ -33,7 +33,7 @@ class Writer:
             connection.request("POST", f"/api/v1/repositories/{self.repository}.git/{route}", json.dumps(body), headers)
             response = connection.getresponse()
             return response.status, json.load(response)
-        except (OSError, http.client.HTTPException):
+        except OSError, http.client.HTTPException:
             return 0, {}
         finally:
             connection.close()

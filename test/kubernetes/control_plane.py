@@ -54,7 +54,7 @@ class ControlPlane:
                 response = self._connections.own.getresponse()
                 text = response.read()
                 return response.status, json.loads(text) if text.startswith(b"{") else {}
-            except (OSError, http.client.HTTPException):
+            except OSError, http.client.HTTPException:
                 self._connections.own.close()
         return 0, {}
 

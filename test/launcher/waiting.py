@@ -3,10 +3,8 @@
 import threading
 import time
 from collections.abc import Callable
-from typing import TypeVar
 
 PATIENCE = 120  # Seconds. Only a failing test waits so long.
-T = TypeVar("T")
 
 # A signal reaches only the main thread. Its handler may set this event to end the waits of the other threads.
 interrupted = threading.Event()
@@ -21,7 +19,7 @@ def need(condition: object, otherwise: str) -> None:
         raise Failure(otherwise)
 
 
-def wait_for(what: str, condition: Callable[[], T], seconds: float = PATIENCE, interval: float | None = None) -> T:
+def wait_for[T](what: str, condition: Callable[[], T], seconds: float = PATIENCE, interval: float | None = None) -> T:
     """Returns the first true result of the condition. Without an `interval`, the pauses grow from 2 to 200 ms."""
     end, pause = time.monotonic() + seconds, 0.002
     while not (found := condition()):

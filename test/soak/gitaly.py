@@ -98,6 +98,6 @@ def call(address: str, method: str, requests: list[bytes], confirmation: bytes |
             one.run(requests, confirmation)
         except TimeoutError as late:
             raise Failure(f"{method} at {address} does not end") from late
-        except (OSError, h2.exceptions.ProtocolError):  # This library takes nothing after the GOAWAY of a planned stop.
+        except OSError, h2.exceptions.ProtocolError:  # This library takes nothing after the GOAWAY of a planned stop.
             pass
         return one.answer

@@ -18,14 +18,33 @@ To run only the server, build its container image: see docs/operating/containers
 # shellcheck source=tools/cache.sh
 source tools/cache.sh
 
-# Oldest cargo whose sparse registry works by default.
-readonly cargo_minor_min=68
+readonly gcc_version=16 cmake_version=4.4 rust_version=1.100
 
-has_cargo() {
-  local version
-  version=$(cargo --version 2>/dev/null) || return 1
-  [[ $version =~ ^cargo\ ([0-9]+)\.([0-9]+) ]] || return 1
-  ((BASH_REMATCH[1] > 1 || BASH_REMATCH[2] >= cargo_minor_min))
+# report_if_older PROGRAM VERSION: prints a line unless the program has at least that version, which is MAJOR or MAJOR.MINOR.
+report_if_older() {
+  local major minor text
+  IFS=. read -r major minor <<<"$2"
+  if ! text=$("$1" --version 2>/dev/null) || [[ ! $text =~ \ (([0-9]+)\.([0-9]+)[0-9.]*) ]]; then
+    echo "  $1 $2 or later: it is missing or does not start"
+  elif ((BASH_REMATCH[2] < major || (BASH_REMATCH[2] == major && BASH_REMATCH[3] < ${minor:-0}))); then
+    echo "  $1 $2 or later: $(command -v "$1") is ${BASH_REMATCH[1]}"
+  fi
+}
+
+# require_toolchain: ends with a list of the programs that are missing or too old. CMake checks those that CMAKE_OPTIONS names.
+require_toolchain() {
+  local faults
+  faults=$(
+    [[ ${CMAKE_OPTIONS:-} == *-DCMAKE_CXX_COMPILER[=:]* ]] || report_if_older g++ "$gcc_version"
+    report_if_older cmake "$cmake_version"
+    # cmake/QuorateEngine.cmake searches for cargo in this order.
+    [[ ${CMAKE_OPTIONS:-} == *-DCARGO_EXECUTABLE[=:]* ]] ||
+      PATH=${CARGO_HOME:+$CARGO_HOME/bin:}${HOME:+$HOME/.cargo/bin:}$PATH report_if_older cargo "$rust_version"
+    report_if_older python3 "$(<.python-version)"
+  )
+  [[ -z $faults ]] || die "the build needs these programs in the PATH:
+$faults
+Debian 12 and 13 have only older versions. To install them, see docs/start/install.md#the-toolchain"
 }
 
 # Whether as_root works. sudo may ask for a password.
@@ -52,9 +71,7 @@ is_installed() {
 missing_entries() {
   local groups=" $* " group entry
   while read -r group entry _; do
-    if [[ $group == rust ]]; then
-      if [[ $groups == *" rust "* ]] || { [[ $groups == *" build "* ]] && ! has_cargo; }; then echo "$entry"; fi
-    elif [[ -n $group && $groups == *" $group "* ]]; then
+    if [[ -n $group && $groups == *" $group "* ]]; then
       is_installed "$entry" || echo "$entry"
     fi
   done <tools/dependencies.txt
@@ -72,13 +89,11 @@ choose_packages() {
   done
 }
 
-# ask_for_root MISSING GROUP...: ends with the command for an administrator, whose PATH may have a cargo that this user lacks.
+# ask_for_root MISSING GROUP...: ends with the command for an administrator.
 ask_for_root() {
-  local groups=("${@:2}")
-  [[ $1 != *cargo* ]] || groups+=(rust)
   die "these packages are missing, and this user cannot install them: $1
 Run this command as root, and then try again:
-  $(printf %q "$PWD/tools/install") ${groups[*]}"
+  $(printf %q "$PWD/tools/install") ${*:2}"
 }
 
 skips_packages() { [[ ${SKIP_PACKAGES:-} == 1 ]]; }

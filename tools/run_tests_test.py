@@ -132,7 +132,11 @@ class OtherSystemTest(FolderTest):
     def be_linux_without_apt(self) -> None:
         self.provide("grep", "mkdir", "nproc")
         self.fake(self.bin / "uname", "echo Linux")
-        self.fake(self.bin / "cmake", 'echo cmake "$@"')
+        self.fake(self.bin / "cmake", 'if [ "$1" = --version ]; then echo cmake version 4.4.0; else echo cmake "$@"; fi')
+        self.fake(self.bin / "g++", "echo 'g++ (Debian 16.1.0-3) 16.1.0'")
+        self.fake(self.bin / "cargo", "echo 'cargo 1.100.0 (3acc79c0c 2026-11-05)'")
+        self.fake(self.bin / "python3", "echo Python 4.0.0")
+        (self.folder / ".python-version").write_text("3.15\n")
 
     def run_script(self, *words: str) -> subprocess.CompletedProcess[str]:
         return self.call("env", "--ignore-environment", f"PATH={self.bin}", *words)
@@ -154,6 +158,36 @@ class OtherSystemTest(FolderTest):
                 self.assertEqual((done.returncode, done.stdout), (1, ""))
                 self.assertRegex(done.stderr, rf"(?s)^{script}: this system has no apt-get.* librocksdb-dev .*SKIP_PACKAGES=1")
                 self.assertEqual("libgtest-dev" in done.stderr, script in ("test", "build"))
+
+    def test_an_old_toolchain_is_reported_at_once(self) -> None:
+        self.be_linux_without_apt()
+        self.fake(self.bin / "g++", "echo 'g++ (Debian 12.2.0-14+deb12u1) 12.2.0'")
+        self.fake(self.bin / "cargo", "echo 'cargo 1.99.0 (3acc79c0c 2026-09-24)'")
+        self.fake(self.bin / "python3", "echo Python 3.9.2")
+        (self.bin / "cmake").unlink()
+        faults = [
+            f"  g++ 16 or later: {self.bin}/g++ is 12.2.0",
+            "  cmake 4.4 or later: it is missing or does not start",
+            f"  cargo 1.100 or later: {self.bin}/cargo is 1.99.0",
+            f"  python3 3.15 or later: {self.bin}/python3 is 3.9.2",
+        ]
+        for script in ("run", "test", "package"):
+            with self.subTest(script):
+                done = self.run_script("SKIP_PACKAGES=1", f"tools/{script}")
+                self.assertEqual((done.returncode, done.stdout), (1, ""))
+                self.assertEqual(done.stderr.splitlines()[1:-1], faults)
+                self.assertIn("docs/start/install.md#the-toolchain", done.stderr)
+
+    def test_the_toolchain_may_be_outside_of_the_path(self) -> None:
+        self.be_linux_without_apt()
+        self.fake(self.folder / "build/release/src/server/quorate", "true")
+        (self.bin / "g++").unlink()
+        (self.folder / ".cargo/bin").mkdir(parents=True)
+        (self.bin / "cargo").rename(self.folder / ".cargo/bin/cargo")
+        for cargo, option in ((f"HOME={self.folder}", ""), (f"CARGO_HOME={self.folder}/.cargo", ""), ("HOME=", "-DCARGO_EXECUTABLE=/a/cargo")):
+            with self.subTest(cargo):
+                done = self.run_script("SKIP_PACKAGES=1", cargo, f"CMAKE_OPTIONS=-DCMAKE_CXX_COMPILER=g++-16 {option}", "tools/run")
+                self.assertEqual((done.returncode, done.stderr), (0, ""))
 
     def test_goes_on_with_packages_that_were_installed_by_hand(self) -> None:
         self.be_linux_without_apt()

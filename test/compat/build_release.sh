@@ -15,13 +15,18 @@ mkdir -p "$cache"
 exec 9>"$cache/lock"
 flock 9
 
+# Release 0.4.0 was tested with Debian's compiler and Python, and a later GCC may refuse its sources.
+debian_tools=(-DCMAKE_CXX_COMPILER=/usr/bin/g++ -DCMAKE_C_COMPILER=/usr/bin/gcc -DPython3_EXECUTABLE=/usr/bin/python3)
+
 # A program whose libraries were upgraded meanwhile may not start any more.
 if ! "$cache/quorate" --version &>/dev/null; then
   echo "building $1 in $cache" >&2
+  "$source_dir/tools/install" compat >&2
   rm -rf "$cache/source"
   mkdir "$cache/source"
   git -C "$source_dir" archive "$commit" | tar --extract --directory "$cache/source"
-  if ! (cd "$cache/source" && cmake --preset release && cmake --build --preset release --target quorate --parallel "$(nproc)") &>"$cache/build.log"; then
+  if ! (cd "$cache/source" && cmake --preset release "${debian_tools[@]}" &&
+    cmake --build --preset release --target quorate --parallel "$(nproc)") &>"$cache/build.log"; then
     tail -n 30 "$cache/build.log" >&2
     exit 1
   fi

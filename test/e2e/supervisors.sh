@@ -80,7 +80,7 @@ fi
 # tools/run with this build, and with ports that are free. It leads a process group, as in a terminal.
 start_tools_run() {
   mkdir -p clone/{tools,build/release/src/server} && ln --symbolic "$real" clone/build/release/src/server/quorate &&
-    printf '%s\n' 'set -euo pipefail; cd "$(dirname "$0")/.."' {say,require_apt,install_packages,build}'() { echo "$@"; }' >clone/tools/lib.sh &&
+    printf '%s\n' 'set -euo pipefail; cd "$(dirname "$0")/.."' {say,require_toolchain,require_apt,install_packages,build}'() { echo "$@"; }' >clone/tools/lib.sh &&
     sed "s/\$((698\([01]\) + 100 \* \$\?\([a-z0-9]*\)))/\${ports[2 * \$\2 + \1]}/g; 1a ports=($(for _ in {1..8}; do free_port; done | xargs))" \
       "$source_dir/tools/run" >clone/tools/run || return
   PATH=$work/bin:$PATH env --default-signal=INT setsid bash clone/tools/run --nodes 3 --data "$work/cluster" >said &

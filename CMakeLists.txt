@@ -5,6 +5,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # No source uses C++ modules, and the scan would preprocess each one twice.
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(CTest)
+include(QuorateRuntime)
 include(QuorateTargets)
 include(QuorateVersion)
 

@@ -6,7 +6,10 @@ include(GNUInstallDirs)
 set(packaging ${PROJECT_SOURCE_DIR}/packaging)
 set(made ${PROJECT_BINARY_DIR}/packaging)
 
+# GNUInstallDirs warns unless it knows the system and the size of a pointer.
 install(CODE "
+  set(CMAKE_SYSTEM_NAME ${CMAKE_SYSTEM_NAME})
+  set(CMAKE_SIZEOF_VOID_P ${CMAKE_SIZEOF_VOID_P})
   set(CMAKE_INSTALL_BINDIR \"${CMAKE_INSTALL_BINDIR}\")
   set(CMAKE_INSTALL_LIBDIR \"${CMAKE_INSTALL_LIBDIR}\")
   set(CMAKE_INSTALL_SYSCONFDIR \"${CMAKE_INSTALL_SYSCONFDIR}\")
@@ -57,6 +60,8 @@ install(FILES $<TARGET_FILE:quorate-ssh>.debug DESTINATION lib/debug\${CMAKE_INS
 install(CODE "quorate_install_setting(\"${packaging}/ssh/sshd_config.conf\" ssh/sshd_config.d/quorate.conf)" COMPONENT ssh)
 install(FILES ${packaging}/ssh/sysusers.conf DESTINATION lib/sysusers.d RENAME quorate-ssh.conf COMPONENT ssh)
 
+include(QuorateInstallRuntime)
+
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "Quorate maintainers <maintainers@quorate.example>")
 set(CPACK_PACKAGE_DESCRIPTION_SUMMARY "Transactional, replicated Git server")
@@ -103,7 +108,7 @@ This package contains the server, its command line and a systemd unit.")
 set(CPACK_DEBIAN_SSH_PACKAGE_NAME quorate-ssh)
 set(CPACK_DEBIAN_SSH_PACKAGE_SECTION vcs)
 set(CPACK_DEBIAN_SSH_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_SSH_PACKAGE_DEPENDS "quorate, openssh-server")
+set(CPACK_DEBIAN_SSH_PACKAGE_DEPENDS "quorate (>= ${version}), openssh-server")  # That package has the compiler's libraries.
 set(CPACK_DEBIAN_SSH_PACKAGE_CONTROL_EXTRA
   "${packaging}/ssh/conffiles;${packaging}/ssh/preinst;${packaging}/ssh/postinst;${packaging}/ssh/postrm")
 set(CPACK_DEBIAN_SSH_PACKAGE_CONTROL_STRICT_PERMISSION ON)

@@ -159,7 +159,12 @@ become_machine() {
   mount -t overlay -o "lowerdir=/usr,upperdir=$root/.upper,workdir=$root/.work" none usr && mount --rbind /dev dev &&
     mount -t proc proc proc && mount -t tmpfs -o mode=755 none run && mkdir -p run/systemd/system &&
     mount --bind "$work/shared" mnt/backup && touch var/log/journal "$work/$1.log" && mount --bind "$work/$1.log" var/log/journal || return
-  [[ -n ${PACKAGES:-} ]] || { touch opt/quorate && mount --bind --read-only "$QUORATE" opt/quorate; } || return
+  if [[ -z ${PACKAGES:-} ]]; then
+    # The machine has no build folder, so the compiler's libraries replace those of the system.
+    touch opt/quorate && mount --bind --read-only "$QUORATE" opt/quorate &&
+      ldd "$QUORATE" | awk '$1 ~ /^lib(stdc\+\+|gcc_s)\./ { print $3 }' |
+      xargs cp --remove-destination --target-directory "usr/lib/$(uname -m)-linux-gnu" || return
+  fi
   if [[ -n ${NEW_HAPROXY:-} ]]; then
     install -D "$unpacked/usr/sbin/haproxy" opt/haproxy/usr/sbin/haproxy
   else

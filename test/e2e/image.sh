@@ -45,6 +45,7 @@ test_expect_success 'the image creates certificates in a volume' '
 
 test_expect_success 'it has the programs and the account that the Helm chart needs, and no host key' '
   podman run --rm --entrypoint sh "$image" -c "curl --version && test -x /usr/sbin/sshd && test -x /usr/bin/quorate-ssh &&
+    ldd /usr/bin/quorate-ssh | grep /lib/quorate/libstdc++ &&
     test -r /etc/ssh/sshd_config.d/quorate.conf" &&
   same "$(podman run --rm --entrypoint id "$image" --user git)" 708 &&
   prints_nothing podman run --rm --entrypoint find "$image" /etc/ssh -name "ssh_host_*"'

@@ -45,8 +45,19 @@ has_licenses() (
   cd "$1/share/licenses/quorate" && test_must_fail cat MISSING.txt &&
     grep --quiet Facebook librocksdb-dev.txt && grep --quiet "Boost Software License" libboost1*.txt &&
     grep --quiet Sagalaev libjs-highlight.js.txt && grep --quiet "Apache License" crate-raft-[0-9]*.txt &&
-    grep --quiet "Rust Project" rust-std.* && grep --quiet GitLab quorate.txt && grep --quiet Collet rocksdb-parts.txt
+    grep --quiet "Rust Project" rust-std.* && grep --quiet GitLab quorate.txt && grep --quiet Collet rocksdb-parts.txt &&
+    grep --quiet "GCC RUNTIME LIBRARY EXCEPTION" gcc-runtime.txt
 )
+# needs_no_compiler PREFIX PROGRAM: the program finds the compiler's libraries below the prefix, and all others in Debian's folders.
+# The cache of the dynamic linker is ignored, because it may know the compiler's folder.
+needs_no_compiler() {
+  local program=$1/bin/$2 linker libraries
+  same "$(readelf --dynamic "$program" | sed -n 's/.*PATH).*\[\(.*\)\]$/\1/p')" '$ORIGIN/../lib/quorate' &&
+    linker=$(readelf --program-headers "$program" | sed -n 's/.*interpreter: \(.*\)\]$/\1/p') &&
+    libraries=$(env --unset LD_LIBRARY_PATH "$linker" --inhibit-cache --list "$program" 2>&1) && echo "$libraries" &&
+    [[ $libraries != *"not found"* && $libraries == */lib/quorate/libstdc++.so.6* && $libraries == */lib/quorate/libgcc_s.so.1* ]] &&
+    test_must_fail grep --quiet "\.debug_info" <(readelf --sections "$1"/lib/quorate/*)
+}
 
 test_expect_success 'lintian finds no error' '
   lintian --fail-on error "$package" "$PACKAGES"/quorate-ssh_*.deb'
@@ -58,6 +69,10 @@ test_expect_success 'an installation has what a Debian package has, and serves' 
   zcat "$root/usr/share/man/man1/quorate.1.gz" | groff -man -Tutf8 >/dev/null &&
   bash -n "$root/usr/share/bash-completion/completions/quorate" &&
   test_must_fail grep --quiet "\.debug_info" <(readelf --sections "$QUORATE")'
+
+test_expect_success 'the programs start on a Debian that lacks the compiler' '
+  dpkg --extract "$package" "$work/both" && dpkg --extract "$PACKAGES"/quorate-ssh_*.deb "$work/both" &&
+  needs_no_compiler "$work/both/usr" quorate && needs_no_compiler "$work/both/usr" quorate-ssh'
 
 test_expect_success 'every link in the installed pages leads to an installed file' '
   pages=$work/unpacked/usr/share/doc/quorate && dpkg --extract "$package" "$work/unpacked" &&
@@ -103,7 +118,7 @@ test_expect_success 'a removal, also with the configuration, keeps the data' '
 
 test_expect_success 'cmake --install stays below its prefix, and keeps a changed configuration' '
   DESTDIR=$work/stage cmake --install "$clone/build/release" --prefix "$work/local" && mv "$work/stage$work/local" "$work/local" &&
-  prints_nothing find "$work/stage" -type f && has_licenses "$work/local" &&
+  prints_nothing find "$work/stage" -type f && has_licenses "$work/local" && needs_no_compiler "$work/local" quorate &&
   grep "^ExecStart=$work/local/bin/quorate .* $work/local/etc/quorate/quorate.toml" "$work/local/lib/systemd/system/quorate.service" &&
   echo "# changed" >>"$work/local/etc/quorate/quorate.toml" && cmake --install "$clone/build/release" --prefix "$work/local" &&
   grep "# changed" "$work/local/etc/quorate/quorate.toml"'

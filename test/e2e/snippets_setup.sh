@@ -18,7 +18,7 @@ echo "${0##*/} $*" >>"$CALLS" && mapfile calls <"$CALLS" && ((${#calls[@]} != FA
 END
 chmod +x "$work/stand-in" && mkdir -p "$work/bin" "$work/trash/"{tools,build/packages} && cd "$work/trash" &&
   ln --symbolic "$source_dir/packaging" . && ln --symbolic "$(command -v git)" "$(command -v gzip)" "$(command -v sha256sum)" "$(command -v zcat)" "$work/bin" || exit 1
-for program in "$work"/bin/{cmake,gitlab-backup,kubectl,podman,podman-compose,quorate,sudo} tools/{install,package,run}; do
+for program in "$work"/bin/{cmake,gitlab-backup,kubectl,podman,podman-compose,quorate,rustup,sudo} tools/{install,package,run,toolchain}; do
   ln --symbolic "$work/stand-in" "$program" || exit 1
 done
 
@@ -58,6 +58,9 @@ stop_nodes() { kill_own "${pid[@]}" && pid=(); }
 is_alive() { curl --silent --fail --unix-socket "$work/$1/admin.sock" http://localhost/livez; }
 # creates_admin: the recorded command prints a token on a new server.
 creates_admin() { rm -rf "$data" && start_server && QUORATE_SERVER=unix:$data/admin.sock replay "user create" | grep "^token: " && kill_server; }
+
+test_expect_success 'the toolchain is installed in the folder that goes into the PATH' '
+  follow install tools/toolchain && called "toolchain $HOME/quorate-toolchain" && grep "PATH=~/quorate-toolchain/bin:" "$work/pasted"'
 
 test_expect_success 'the package of a clone is installed, without its symbols and SSH' '
   touch build/packages/quorate{,-ssh,-dbgsym}_1_amd64.deb && follow install tools/package &&

@@ -85,6 +85,7 @@ Report RunLanes(const LoadOptions& options, std::string work,
   std::latch go(1);
   SteadyClock::time_point end;
   std::vector<std::thread> threads;
+  threads.reserve(lanes.size());
   for (std::size_t i = 0; i < lanes.size(); ++i) {
     threads.emplace_back([&, i] {
       prepare(static_cast<int>(i), lanes[i]);

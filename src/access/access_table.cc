@@ -365,6 +365,7 @@ std::vector<Token> AccessTable::TokensOf(std::string_view user) const {
 std::vector<AccessTable::ScriptEntry> AccessTable::Scripts() const {
   const MutexLock lock(mutex_);
   std::vector<ScriptEntry> entries;
+  entries.reserve(scripts_.size());
   for (const auto& [name, script] : scripts_) {
     entries.push_back({.event = name.first, .scope = name.second, .script = script});
   }

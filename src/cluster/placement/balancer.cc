@@ -48,7 +48,7 @@ void Balancer::Continue() {
 }
 
 bool Balancer::NoteChanges() {
-  const auto update = [](auto& known, auto present) {
+  const auto update = [](auto& known, const auto& present) {
     return std::exchange(known, present) != present;
   };
   // A node that has just joined would pass for one with a disk without limit.

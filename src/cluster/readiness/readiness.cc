@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <utility>
 
 #include "base/injected_bug.h"
@@ -164,10 +165,7 @@ void Readiness::TakeNextGroups() {
 }
 
 Status Readiness::Examine(const std::vector<NodeId>& witnesses, const StartedNode& self) {
-  std::vector<PartitionId> asked;
-  for (const auto& [partition, pending] : pending_) {
-    asked.push_back(partition);
-  }
+  const auto asked = pending_ | std::views::keys | std::ranges::to<std::vector>();
   Groups groups = QUORATE_TRY(deps_.survey.AskEach(witnesses, asked));
   const bool counts_checks = deps_.env.clock.Monotonic() - begun_ < kPatienceWithChecks;
   Groups sleeping;

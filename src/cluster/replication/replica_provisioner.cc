@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <ranges>
 #include <utility>
 
 #include "base/check.h"
@@ -566,11 +567,7 @@ Status ReplicaProvisioner::Replace(const ReplicaSwitch& change) {
 
 std::vector<TransferDescription> ReplicaProvisioner::Transfers() const {
   const MutexLock lock(mutex_);
-  std::vector<TransferDescription> transfers;
-  for (const auto& [partition, transfer] : transfers_) {
-    transfers.push_back(transfer);
-  }
-  return transfers;
+  return transfers_ | std::views::values | std::ranges::to<std::vector>();
 }
 
 void ReplicaProvisioner::Stop() {

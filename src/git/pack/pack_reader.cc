@@ -2,6 +2,7 @@
 
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -151,10 +152,7 @@ Status Unpacking::ResolveWithin() {
 // Resolves deltas whose base is not in the pack. A missing base is not an error yet, because
 // another delta may produce it.
 Status Unpacking::ResolveThin() {
-  std::vector<ObjectId> bases;
-  for (const auto& item : by_id_) {
-    bases.push_back(item.first);
-  }
+  const auto bases = by_id_ | std::views::keys | std::ranges::to<std::vector>();
   for (const ObjectId& id : bases) {
     if (!by_id_.contains(id)) {
       continue;  // Resolved meanwhile.

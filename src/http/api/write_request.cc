@@ -131,8 +131,11 @@ Result<std::optional<std::string>> ContentIn(const JsonRequest& file) {
   if (encoded && content) {
     return BadMember("content", "excludes \"content_base64\"");
   }
-  if (encoded && !(content = Base64Decode(*encoded))) {
-    return BadMember("content_base64", "is not Base64");
+  if (encoded) {
+    content = Base64Decode(*encoded);
+    if (!content) {
+      return BadMember("content_base64", "is not Base64");
+    }
   }
   return content;
 }

@@ -139,6 +139,7 @@ void StoreLife::EndRead() {
 
 bool StoreLife::Repack(bool everything) {
   std::vector<git::ObjectId> tips;
+  tips.reserve(applied_);
   for (std::size_t i = 0; i < applied_; ++i) {
     tips.push_back(log_[i].tip);
   }

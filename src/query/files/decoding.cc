@@ -147,9 +147,9 @@ std::optional<Encoding> FindEncoding(std::string_view content, std::string_view 
     return Encoding();
   }
   const bool is_marked = content.starts_with("\xFF\xFE") || content.starts_with("\xFE\xFF");
-  const Encoding named{.name = !is_marked                  ? UsableEncodingName(declared)
-                               : content.front() == '\xFF' ? "utf-16le"
-                                                           : "utf-16be"};
+  Encoding named{.name = !is_marked                  ? UsableEncodingName(declared)
+                         : content.front() == '\xFF' ? "utf-16le"
+                                                     : "utf-16be"};
   const bool has_nul = LooksBinary(content);
   if (named.is_utf16() && (is_marked || has_nul) && IsUtf16Text(content, named.name)) {
     return named;

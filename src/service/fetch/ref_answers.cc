@@ -109,13 +109,12 @@ Result<RefSections> RenderSections(const RepositoryView& view, const RefQuestion
 }
 
 // `head` replaces the first of the `parts`. Ends the answer with a flush.
-RefCache::Answer Assemble(std::string head, AnswerParts parts, RefSections sections,
+RefCache::Answer Assemble(const std::string& head, AnswerParts parts, RefSections sections,
                           const RepositoryView& view, const RefListing* former) {
   static const auto flush = std::make_shared<const AnswerPart>("0000");
   parts.resize(std::max<std::size_t>(parts.size(), 1));
   const bool is_known = former != nullptr && former->parts().front()->text() == head;
-  parts.front() =
-      is_known ? former->parts().front() : std::make_shared<const AnswerPart>(std::move(head));
+  parts.front() = is_known ? former->parts().front() : std::make_shared<const AnswerPart>(head);
   parts.push_back(flush);
   return std::make_shared<const RefListing>(std::move(parts), std::move(sections),
                                             view.info.ref_version, former);
@@ -200,7 +199,7 @@ Result<RefCache::Answer> RenderReferences(const Services& services, const Reposi
     writer.AddLines(parts.front()->text());
   }
   writer.FinishHead();
-  return Assemble(std::move(text), std::move(parts), std::move(sections), view, former);
+  return Assemble(text, std::move(parts), std::move(sections), view, former);
 }
 
 Result<RefCache::Answer> RenderLsRefs(const RepositoryView& view, git::LsRefsRequest request,
@@ -227,7 +226,7 @@ Result<RefCache::Answer> RenderLsRefs(const RepositoryView& view, git::LsRefsReq
   if (!parts.empty()) {
     text += parts.front()->text();
   }
-  return Assemble(std::move(text), std::move(parts), std::move(sections), view, former);
+  return Assemble(text, std::move(parts), std::move(sections), view, former);
 }
 
 }  // namespace

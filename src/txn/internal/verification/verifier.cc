@@ -307,7 +307,7 @@ std::optional<std::string> Verification::FindNameInTheWay(const StagedRef& ref) 
   const std::string& name = ref.update.name;
   for (std::size_t slash = name.find('/'); slash != std::string::npos;
        slash = name.find('/', slash + 1)) {
-    const std::string parent = name.substr(0, slash);
+    std::string parent = name.substr(0, slash);
     const auto own = own_.find({id, parent});
     const auto newer = own == own_.end() ? NewerRef(id, parent) : std::nullopt;
     const bool exists = own != own_.end() ? own->second

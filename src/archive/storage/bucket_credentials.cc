@@ -115,7 +115,8 @@ Result<Credentials> BucketCredentials::ReadFile() const {
     return Error(Code::kInvalidArgument, fmt::format("{} is no credentials file of AWS: {}",
                                                      options_.file, error.message()));
   }
-  const Ini& profile = ChooseProfile(file, options_.environment("AWS_PROFILE"));
+  const std::string named = options_.environment("AWS_PROFILE");
+  const Ini& profile = ChooseProfile(file, named);
   const auto value = [&profile](const char* key) {
     return std::string(Trimmed(profile.get(key, "")));
   };

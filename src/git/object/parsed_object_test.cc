@@ -175,8 +175,9 @@ TEST_P(OddObjectTest, Trees) {
   ForEachSeed([this] {
     std::vector<TreeItem> items;
     std::string content = trees_[OddTree({tree_}, items)];
-    content +=
-        prng_.OneIn(4) ? TreeContent({{Any({"", "8", "100644"}), Any({"", "z"}), root_}}) : "";
+    if (prng_.OneIn(4)) {
+      content += TreeContent({{Any({"", "8", "100644"}), Any({"", "z"}), root_}});
+    }
     content.resize(prng_.OneIn(8) ? prng_.Below(content.size() + 1) : content.size());
     const GitOutcome shown =
         git_.Run({"ls-tree", "-z", git_.WriteLiterally(ObjectType::kTree, content).ToHex()});

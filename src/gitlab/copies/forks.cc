@@ -59,8 +59,10 @@ Status CopyOrigin(Context& context, const std::string& name, const gitaly::Repos
       worker, caller, options, [&](const service::RepositoryHandle& fork) -> Status {
         if (!branch.empty()) {
           const std::optional<ObjectId> tip = QUORATE_TRY(source->FindCommit(branch));
-          return tip ? service::CopyRefs(worker, caller, fork, *source, {{branch, *tip}})
-                     : query::UnknownRevision(branch);
+          if (!tip) {
+            return query::UnknownRevision(branch);
+          }
+          return service::CopyRefs(worker, caller, fork, *source, {{branch, *tip}});
         }
         QUORATE_TRY(
             service::MirrorRefs(worker, caller, fork, *source, {"refs/heads/", "refs/heads/"}));

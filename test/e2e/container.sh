@@ -10,8 +10,8 @@ source "$(dirname "$0")/lib.sh"
 image=$source_dir/packaging/container/Containerfile
 manifest=$source_dir/packaging/container/statefulset.yaml
 
-# instruction NAME: the arguments of an instruction of the Containerfile, one on each line.
-instruction() { sed -n "s/^$1 //p" "$image" | sed 's/^\[//; s/\]$//' | tr --delete '",' | tr ' ' '\n'; }
+# instruction NAME: the arguments of an instruction in the last stage of the Containerfile, one on each line.
+instruction() { sed --null-data 's/.*\nFROM //' "$image" | sed -n "s/^$1 //p" | sed 's/^\[//; s/\]$//' | tr --delete '",' | tr ' ' '\n'; }
 # field NAME: the value of a field of the manifest.
 field() { sed -n "s/^ *$1: //p" "$manifest"; }
 # pod_arguments POD

@@ -26,7 +26,7 @@ class Image:
     """This machine's /usr below the programs under test, with the accounts, variables and entry point of the Containerfile."""
 
     def __init__(self, folder: Path, binary: Path, sshd: Path) -> None:
-        recipe = (SOURCE / "packaging/container/Containerfile").read_text()
+        recipe = (SOURCE / "packaging/container/Containerfile").read_text().rpartition("\nFROM ")[2]  # The last stage is the image.
         self.entrypoint: list[str] = json.loads(re.findall(r"^ENTRYPOINT (.*)", recipe, re.MULTILINE)[0])
         self.variables = {"PATH": "/usr/sbin:/usr/bin"} | dict(re.findall(r"^ENV (\w+)=(.*)", recipe, re.MULTILINE))
         self.etc = folder / "etc"

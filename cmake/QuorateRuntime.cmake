@@ -6,8 +6,12 @@
 set(quorate_runtime "")
 block(PROPAGATE quorate_runtime)
   file(MAKE_DIRECTORY ${PROJECT_BINARY_DIR}/runtime)
+  set(gcc ${CMAKE_CXX_COMPILER})
+  if(CMAKE_CXX_COMPILER_ID MATCHES Clang)  # It links with the libraries of g++: see QuorateTargets.cmake.
+    set(gcc g++)
+  endif()
   foreach(name libstdc++.so.6 libgcc_s.so.1)
-    execute_process(COMMAND ${CMAKE_CXX_COMPILER} -print-file-name=${name}
+    execute_process(COMMAND ${gcc} -print-file-name=${name}
                     OUTPUT_VARIABLE library OUTPUT_STRIP_TRAILING_WHITESPACE COMMAND_ERROR_IS_FATAL ANY)
     if(NOT IS_ABSOLUTE "${library}")  # The compiler has no such library.
       continue()

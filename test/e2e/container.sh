@@ -18,7 +18,7 @@ field() { sed -n "s/^ *$1: //p" "$manifest"; }
 pod_arguments() { sed -n '/^ *args:/,/^ *env:/s/^ *- //p' "$manifest" | sed "s/\$(POD_NAME)/$1/"; }
 
 mapfile -t entrypoint < <(instruction ENTRYPOINT)
-mapfile -t environment < <(echo PATH=/image:/usr/bin:/bin && instruction ENV)
+mapfile -t environment < <(echo PATH=/image:/usr/bin:/bin && echo LD_LIBRARY_PATH=/image && instruction ENV)
 account=$(instruction USER)
 service=$(field serviceName)
 pods=(quorate-0 quorate-1 quorate-2)
@@ -57,6 +57,8 @@ become_pod() {
   done
   mount --rbind /usr "$root/usr" && mount --rbind /dev "$root/dev" && mount -t proc proc "$root/proc" &&
     mount --bind "$QUORATE" "$root/image/quorate" && mount --bind "$work/etc/hosts" "$root/etc/hosts" || return
+  # The pod has no build folder, where the program finds the compiler's libraries.
+  ldd "$QUORATE" | awk '$1 ~ /^lib(stdc\+\+|gcc_s)\./ { print $3 }' | xargs cp --target-directory "$root/image" || return
   while read -r name path; do
     mkdir -p "$root$path"
     case $name in

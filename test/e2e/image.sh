@@ -3,6 +3,8 @@
 # usage: image.sh IMAGE      tools/dist runs it for each image that it builds
 image=${1:?usage: image.sh IMAGE}
 own_home=(HOME="$HOME" XDG_CONFIG_HOME="${XDG_CONFIG_HOME:-$HOME/.config}" TMPDIR="${TMPDIR:-/var/tmp}")  # The images are there.
+# shellcheck disable=SC2034
+any_python=1  # This test needs no Python package, and runs in a clone without a build.
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 

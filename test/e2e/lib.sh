@@ -17,7 +17,7 @@ set -uo pipefail
 [[ ${QUORATE_BROWSER:-} != firefox ]] || command -v firefox-esr >/dev/null || { echo "skipped: run tools/install firefox"; exit 77; }
 
 source_dir=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
-[[ -x $source_dir/build/python/bin/python3 ]] || { echo "build/python is missing: run tools/install test" >&2; exit 1; }
+[[ -v any_python || -x $source_dir/build/python/bin/python3 ]] || { echo "build/python is missing: run tools/install test" >&2; exit 1; }
 PATH=$source_dir/build/python/bin:$PATH
 QUORATE=${QUORATE:-$source_dir/build/dev/src/server/quorate}
 work=$(mktemp -d "${TMPDIR:-/tmp}/quorate-e2e.XXXXXX")

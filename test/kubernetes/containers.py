@@ -31,10 +31,14 @@ class Image:
         self.variables = {"PATH": "/usr/sbin:/usr/bin"} | dict(re.findall(r"^ENV (\w+)=(.*)", recipe, re.MULTILINE))
         self.etc = folder / "etc"
         self.layers = f"{folder}/usr:{sshd}/usr:/usr"
-        for path in ("usr/bin", "etc/ssh/sshd_config.d"):
+        libraries = f"usr/lib/{os.uname().machine}-linux-gnu"
+        for path in ("usr/bin", libraries, "etc/ssh/sshd_config.d"):
             (folder / path).mkdir(parents=True)
         for program in (binary, binary.parents[1] / "ssh/quorate-ssh"):
             shutil.copy(program, folder / "usr/bin")
+        # A container has no build folder, so the compiler's libraries replace those of the system.
+        for library in re.findall(r"lib(?:stdc\+\+|gcc_s)\.\S+ => (\S+)", run("ldd", binary)):
+            shutil.copy(library, folder / libraries)
         shutil.copy(SOURCE / "packaging/ssh/sshd_config.conf", self.etc / "ssh/sshd_config.d/quorate.conf")
         files = {"passwd": "root:x:0:0::/root:/bin/sh", "group": "root:x:0:", "nsswitch.conf": "hosts: files dns", "hosts": "127.0.0.1 localhost"}
         for name, text in files.items():

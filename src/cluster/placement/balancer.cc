@@ -57,7 +57,7 @@ bool Balancer::NoteChanges() {
   if (std::erase_if(heard, [&rooms](const auto& one) { return !rooms.contains(one.node); }) > 0) {
     deps_.capacity.AskOthers();
   }
-  const bool nodes = update(state_.nodes, std::move(heard));
+  const bool nodes = update(state_.nodes, heard);
   const bool orders = update(state_.orders, deps_.orders.List());
   const bool replicas = update(state_.replicas, deps_.roles.replicas());
   return nodes || orders || replicas;

@@ -5,7 +5,8 @@ namespace {
 
 // A step reads at most so many replicas, and the next one begins a second later, or sooner after a shorter step.
 constexpr std::int64_t kQuickScansPerSecond = 10'000;
-constexpr std::int64_t kSlowScansPerSecond = 50;  // Each takes up to half a millisecond.
+constexpr std::int64_t kSlowScansPerSecond =
+    15;  // In a large store, each takes over a millisecond.
 
 }  // namespace
 

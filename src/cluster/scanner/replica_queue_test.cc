@@ -81,7 +81,7 @@ TEST_F(ReplicaScannerTest, PassesShareTheirReadsAndNothingIsReadAtRest) {
 }
 
 TEST_F(ReplicaScannerTest, ALatePassJoinsTheRoundWhichKeepsItsPace) {
-  Create(125);
+  Create(40);
   Ids early;
   Ids late;
   const auto first = Subscribe(Feed::kSlowPasses, early);
@@ -90,17 +90,17 @@ TEST_F(ReplicaScannerTest, ALatePassJoinsTheRoundWhichKeepsItsPace) {
   scanner_.Continue(first);
   scanner_.RequestPass(second);
   scanner_.Continue(second);
-  EXPECT_EQ(reads_, 50);
+  EXPECT_EQ(reads_, 15);
 
   for (int step = 0; step < 5; ++step) {
     env_.Pass(1s);
     scanner_.Continue(second);
   }
 
-  EXPECT_EQ(early.size(), 125U);
-  EXPECT_EQ(late.front(), 51U);
+  EXPECT_EQ(early.size(), 40U);
+  EXPECT_EQ(late.front(), 16U);
   EXPECT_THAT(late, ::testing::UnorderedElementsAreArray(early));
-  EXPECT_EQ(reads_, 175);
+  EXPECT_EQ(reads_, 55);
 }
 
 TEST_F(ReplicaScannerTest, OnlyADeletionReachesSubscribersWithoutChanges) {

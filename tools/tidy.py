@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "9c7f457da7af4e408c3ff37eac195a72c50ff8ee"
+BASE = "6eec7c28e52f910c9d4a6e7ced3524e3c9229298"
 TIDY = "clang-tidy-22"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30

@@ -43,9 +43,10 @@ class FamilyFiles {
   // named after its bytes.
   std::vector<Pack> ListPacks() const;
 
-  // Returns the relatives' packs that contain only objects of the store being copied, and that overlap little with each
-  // other. Successive calls of `next_range` return the object ids of that store, as ObjectNames::Read() does for 0 to
-  // 255. An error of `next_range` is passed on.
+  // Returns the relatives' packs that contain only objects of the store being copied, and that
+  // overlap little with each other. Only the 64 largest packs are considered, and none below
+  // kSharedBytesMin. Successive calls of `next_range` return the object ids of that store, as
+  // ObjectNames::Read() does for 0 to 255. An error of `next_range` is passed on.
   Result<std::vector<Pack>> FindContained(
       const std::function<Result<std::string>()>& next_range) const;
 

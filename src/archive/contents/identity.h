@@ -43,7 +43,8 @@ class ArchiveIdentity {
   // may call it. Fails with kConflict if another node was faster.
   Status Check();
   // Checks that the folder still has the archive. Writers call it before and after each file, so
-  // that no file is lost if the disk is unmounted meanwhile. Safe from any thread.
+  // that no file is lost if the disk is unmounted meanwhile. Returns Ok for a bucket. Safe from any
+  // thread.
   Status CheckMounted() const;
   // Returns the archive's id, which is empty until Check() has succeeded and constant afterwards.
   // Safe from any thread; does not block.

@@ -42,9 +42,11 @@ class WriterEpoch {
   };
   explicit WriterEpoch(Deps deps) : deps_(std::move(deps)) {}
 
-  // Writes the first file of a term, unless a later leader has written newer ones.
+  // Writes the first file of a term. Returns Ok without writing if a later leader has written newer
+  // files.
   Status Begin(Term term, ManifestFileName name, const ManifestFile& file);
-  // Writes the next file, unless the first one was left out or this cluster has yielded.
+  // Writes the next file. Returns Ok without writing if Begin() wrote no file or this cluster has
+  // yielded.
   Status Continue(const ManifestFileName& name, const ManifestFile& file);
   // Looks for another server's manifests every few seconds, or `at_once`, and reacts to them.
   // Requests a file with all keys if a manifest of this server is missing.

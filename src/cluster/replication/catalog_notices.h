@@ -41,13 +41,15 @@ class CatalogNotices {
 
   void Register(RpcServer& rpc);
 
-  // Has the other first members of a new group create their replicas. Runs `done` when this node may ask for their votes.
+  // Asks the other first members of a new group to create their replicas, and runs `done` at once.
+  // For a fork, `done` waits until a majority has replicas, or every call has ended or timed out.
   void BootstrapOnPeers(const std::string& name, const CatalogRecord& record, Callback<> done);
-  // Runs `done` when all nodes that can be reached have seen that the repository is deleted, so that
-  // none of them serves it any more. A node whose disk does not answer is left out.
+  // Runs `done` when all nodes that can be reached have seen that the repository is deleted, so
+  // that none of them serves it any more. A node whose disk hangs is left out. `done` also runs if
+  // calls fail or time out.
   void DeletedElsewhere(const std::string& name, Callback<> done);
   // Returns once all nodes that can be reached have applied what was committed to the meta
-  // partition before this call. The result lists the other nodes. Blocks.
+  // partition before this call. The result lists the nodes that have not confirmed this. Blocks.
   std::vector<NodeId> ShareCatalog();
 
  private:

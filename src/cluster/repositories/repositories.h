@@ -103,8 +103,9 @@ class Repositories {
   // Stops the replica, if it is open, and runs `replace` on the storage pool before any caller can
   // open it again. `done` gets the result of `replace`.
   void Replace(PartitionId partition, std::function<Status()> replace, Callback<Status> done);
-  // Runs `work` on this thread unless the replica is open. An attempt to open the replica waits
-  // until `work` has ended.
+  // Runs `work` on this thread and returns its result. Returns Ok without running `work` if the
+  // replica is open, fenced or busy, or if the node is stopping. An attempt to open the replica
+  // waits until `work` has ended.
   Status RunIfClosed(PartitionId partition, const std::function<Status()>& work);
   // Stops the replica, if it is open. Requests fail with `why` until Replace() is called. Returns
   // kUnavailable if the node is stopping. Blocks.
@@ -137,7 +138,8 @@ class Repositories {
   // Returns whether the replica has moved away, and its folder is still here for its LFS files.
   bool IsHandingOver(PartitionId partition) const;
   bool IsServing(PartitionId id) const;
-  // Returns whether the replica could not be opened because of damage.
+  // Returns whether the replica could not be opened because of damage, or KeepClosed() has closed
+  // it.
   bool IsFenced(PartitionId id) const;
   // Returns the repositories whose replicas serve nothing because of damage.
   std::vector<PartitionId> ListDamaged() const;

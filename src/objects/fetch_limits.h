@@ -23,7 +23,8 @@ struct FetchLimits {
   // The most bytes of commits, trees and tags that the planner may read.
   std::uint64_t bytes_max = 4 << 20;
   std::uint64_t memory_max = 65 << 20;
-  // A large fetch uses the store's BitmapIndex, and each object that it finds allows it to read more bytes.
+  // A large fetch uses the store's BitmapIndex, and each object that it finds restores part of the
+  // read budget, up to `bytes_max`.
   bool is_large = false;
   std::stop_token cancelled{};
 };

@@ -55,7 +55,8 @@ struct ArchivedRepository {
   std::optional<ArchivedPosition> position{};
   // The purged objects, including those that were purged after the moment.
   std::vector<git::ObjectId> purged{};
-  // The purged LFS files, including later purges, with the time of the last purge of each.
+  // The purged LFS files, including later purges, with the time of the last purge of each in
+  // microseconds since 1970.
   std::map<Sha256Digest, std::int64_t> purged_lfs_files{};
   // The newest purge list, combined with the lists of the repository's origins.
   std::set<git::ObjectId> refused{};
@@ -83,8 +84,8 @@ struct ArchivedRepository {
 };
 
 enum class Side : std::uint8_t { kWithin, kLater, kUnknown };
-// Returns when `segment.changes[index]` was committed. `previous` is the time of an earlier change,
-// or 0.
+// Returns when `segment.changes[index]` was committed. `previous` is the time of an earlier change
+// in microseconds since 1970, or 0.
 TimeSpan FindTimeOf(const ArchivedRepository& archived, const Segment& segment, std::size_t index,
                     std::int64_t previous = 0);
 // Returns whether `until` includes `segment.changes[index]`, or kUnknown if a wrong clock leaves

@@ -160,7 +160,8 @@ struct ServerState {
   std::int64_t keep_seconds = 0;
   // Files that are missing or damaged. Their changes are not in `records`.
   std::vector<Error> damage{};
-  // If there is damage, the time of the last file before it. It is 0 if there is no such file.
+  // If there is damage, the time of the last file before it, in microseconds since 1970. It is 0 if
+  // there is no such file.
   std::int64_t complete_until = 0;
 
   // Returns whether the server was stopped before `next`, or its clock was set ahead.

@@ -23,7 +23,7 @@
 namespace quorate::cluster {
 
 struct NodeSpace {
-  std::uint64_t held = 0;  // The size of the objects of the node's large replicas.
+  std::uint64_t held = 0;  // The bytes of the objects in the node's large replicas.
   // The number of bytes that can be written before the node refuses pushes, or nullopt if it is
   // unknown.
   std::optional<std::uint64_t> spare{};

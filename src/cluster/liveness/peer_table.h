@@ -29,7 +29,9 @@ namespace quorate::cluster {
 struct ForwardingRank {
   enum class Risk : std::uint8_t { kNone, kMayFail, kFails };
   Risk risk = Risk::kNone;
-  int delay = 0;  // The delay grows by one when the round trip and the sync time double.
+  // The round trip plus the sync time, on a logarithmic scale: 0 below 20 ms, 1 below 40 ms, and
+  // one more for each doubling.
+  int delay = 0;
 
   friend auto operator<=>(const ForwardingRank&, const ForwardingRank&) = default;
 };

@@ -81,7 +81,7 @@ class OldLfsFiles {
 
  private:
   bool has_all_ = false;
-  std::map<Sha256Digest, std::int64_t> added_;  // The time in each file's record.
+  std::map<Sha256Digest, std::int64_t> added_;  // Each file's LfsFile::added_unix_micros.
 };
 
 // Removes from `ids` the LFS files that entries after `lsn` have added.

@@ -46,8 +46,8 @@ class ReplicaSizes {
   std::vector<PartitionId> Poll(std::vector<std::shared_ptr<Partition>> open,
                                 const std::vector<PartitionId>& closed);
 
-  // Returns the size of the largest replica that was set aside and whose copy has yet to come. Each
-  // call reads only a few more folders. Must be called on the thread of Poll().
+  // Returns the size in bytes of the largest replica that was set aside and still awaits its copy.
+  // Each call reads only a few more folders. Must be called on the thread of Poll().
   std::uint64_t MeasureLargestFormer();
 
  private:

@@ -39,7 +39,7 @@ class FormEncoder {
   // The object that the last Delta() has read. If that call returned nullopt, Whole() reuses the object.
   std::optional<std::pair<git::ObjectId, SharedObject>> read_;
   std::uint64_t work_ = 0;
-  std::uint64_t cached_ = 0;  // The total weight of this encoder's results in the cache.
+  std::uint64_t cached_ = 0;  // The bytes of this encoder's cached results, with overhead.
 };
 
 }  // namespace quorate::objects::internal

@@ -41,7 +41,8 @@ class Repacker {
 
   Result<StoreFigures> Measure();
   Result<std::uint64_t> MeasureLiveBytes();
-  // Returns whether a shared pack, or an unshared one if `shared` is false, has any of the sorted raw ids `names`.
+  // Returns whether a shared pack, or an unshared one if `shared` is false, has any of `names`,
+  // which are raw ids, sorted and concatenated. A shared pack has another hard link.
   Result<bool> HasAnyOf(const std::string& names, bool shared);
 
  private:

@@ -1,8 +1,8 @@
-// MetaCopier gets this node its replica of the meta partition: a first one, or one in place of a replica that
-// lacks entries which the others have dropped. Everything in a node uses that partition, so only a start can
-// replace it.
+// MetaCopier gets this node its replica of the meta partition: a first one, or one in place of a
+// replica that lacks entries which the others have dropped. Everything in a node uses that
+// partition, so the replica can be replaced only while the node starts.
 //
-// MetaBehind() is safe from any thread. The other calls belong to the start, and block.
+// MetaBehind() is safe from any thread. The other functions run at startup, and block.
 #pragma once
 
 #include <chrono>

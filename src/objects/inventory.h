@@ -44,7 +44,7 @@ struct Inventory {
   bool verified = false;
 };
 
-// Returns the value for Inventory::info_files.
+// Returns the CRC-32C of a file, for Inventory::info_files. An absent file counts as empty.
 Result<std::uint32_t> ChecksumOfInfoFile(env::FileSystem& files, const std::string& path);
 
 // StoreOwner holds the state and the callbacks that a store needs from its owner. The store calls the functions on any

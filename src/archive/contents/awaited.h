@@ -36,7 +36,7 @@ std::string AwaitedKeyOf(PartitionId partition);
 std::optional<Awaited> FindAwaited(const ServerRecords& records, PartitionId partition);
 
 struct FirstChanges {
-  // If false, no change becomes overdue until the replica changes.
+  // True if the replica may have a change. If false, none is overdue until the replica changes.
   bool may_exist = false;
   std::optional<Awaited> overdue{};
 };

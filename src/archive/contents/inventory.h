@@ -30,7 +30,8 @@ struct Inventory {
     std::int64_t from = 0;
     // The time of the first manifest that no longer lists it.
     std::optional<std::int64_t> to{};
-    // If false, a repository with `to` was deleted or renamed.
+    // True if a new timeline began at `to`. Otherwise a repository with `to` was deleted or
+    // renamed.
     bool ended_with_timeline = false;
     std::string renamed_to{};
     // The time at which each timeline of the repository was first recorded, with its last position.

@@ -19,7 +19,8 @@ class ArchivedHooks {
  public:
   explicit ArchivedHooks(const Contents& contents);
 
-  // Returns the value for RestoreOptions::hooks.
+  // Maps the id of each hook that covers `archived` to the entry after which its delivery resumes
+  // (RestoreOptions::hooks). The map is empty if the position of `archived` is unknown.
   std::map<std::string, Lsn> PositionsIn(const ArchivedRepository& archived) const;
   bool empty() const { return hooks_.empty(); }
 

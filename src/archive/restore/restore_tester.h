@@ -34,7 +34,8 @@ class RestoreTester {
   struct Options {
     // An interval of 0 turns restore tests off.
     std::chrono::seconds interval = kDefaultRestoreTestInterval;
-    // If false, the last recorded outcome of expiry is obsolete and is removed.
+    // True if old files of the archive expire. Otherwise KeepRecords() removes the last recorded
+    // outcome of expiry.
     bool has_expiry = false;
   };
   // All references must outlive this object.
@@ -45,8 +46,8 @@ class RestoreTester {
     // The tasks need a pool whose threads may block.
     cluster::PeriodicTasks::Deps tasks;
     std::stop_token cancelled;
-    std::shared_ptr<RestoreTestIndex> index =
-        std::make_shared<RestoreTestIndex>(metadata);  // The status may share it.
+    // The server shares the index with the code that reports status and metrics.
+    std::shared_ptr<RestoreTestIndex> index = std::make_shared<RestoreTestIndex>(metadata);
   };
   RestoreTester(ArchiveFiles files, Options options, Deps deps);
 

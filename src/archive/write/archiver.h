@@ -236,7 +236,7 @@ class Archiver {
   std::unique_ptr<env::Timer> timer_;
   std::uint64_t led_cursor_ = 0;
   std::uint64_t closed_cursor_ = 0;
-  // The replicas that have yet to be measured after the start.
+  // The replicas that have yet to be measured since the archiver started.
   std::deque<PartitionId> to_measure_;
   std::deque<PartitionId> to_compare_;
   std::optional<std::int64_t> swept_at_;

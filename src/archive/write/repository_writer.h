@@ -33,7 +33,7 @@ class RepositoryWriter {
     // The current time. It must not be later than the snapshot.
     std::int64_t now_unix_micros;
     std::stop_token cancelled;
-    // If false, the base of a fork needs no file of its origin.
+    // True if the base of a fork may refer to files of its origin.
     bool shares = true;
     // If true, existing LFS copies are hashed, and damaged ones are written again.
     bool hashes_lfs_copies = false;

@@ -59,7 +59,7 @@ class NoLocalReplica : public ErrorDetail {
   // key from that node.
   virtual std::optional<Referral> ReferAtOnce(const ReferredClient& client,
                                               Preference preference) const = 0;
-  // Later requests with Preference::kLeader go to this node. 0 has no effect.
+  // Refers later requests with Preference::kLeader to `leader`. Does nothing if `leader` is 0.
   virtual void NoteLeader(NodeId leader) const = 0;
   // Returns whether this node hears from `node`. A node counts as lost after a short silence, and
   // also while its disk hangs.

@@ -140,7 +140,8 @@ struct LostLfsFile {
 
 struct CheckReport {
   std::vector<CheckedReplica> replicas{};  // The replica of this node comes first.
-  bool replace_here = false;    // If true, the caller should call ReplicaChecks::GiveUp().
+  // True if this node's replica needs a new copy. The caller should call ReplicaChecks::GiveUp().
+  bool replace_here = false;
   std::uint64_t lfs_files = 0;  // The number of LFS files that each replica has hashed.
   std::uint64_t lfs_files_lost = 0;
   std::vector<LostLfsFile> first_lost{};

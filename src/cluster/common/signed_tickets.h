@@ -25,7 +25,7 @@ namespace quorate::cluster {
 // one caller at a time.
 class TicketSigner {
  public:
-  // The monotonic clock of the serving node is `ahead` of this node's.
+  // `ahead` is the serving node's monotonic clock minus this node's.
   TicketSigner(NodeId self, std::string key, std::chrono::nanoseconds ahead)
       : self_(self), key_(std::move(key)), ahead_(ahead) {}
 

@@ -1,5 +1,5 @@
-// VolumeMarks ties the volumes of a data directory to each other, so that a start notices one that is missing, older than
-// the others, or another node's.
+// VolumeMarks ties the volumes of a data directory to each other, so that a starting node notices a
+// volume that is missing, older than the others, or another node's.
 //
 //   DATA/partitions/NODE        the node, and how far its store was durable
 //   DATA/NODE                   a second such mark, in case both other volumes are lost

@@ -23,7 +23,7 @@ class HandicapJudge {
   void Judge(NodeId self, const HealthReport& here, const std::vector<HealthReport>& others);
 
   const std::vector<Handicap>& handicaps() const { return handicaps_; }
-  // Returns the value for HealthReport::all_slow.
+  // Returns whether no other node has a fast disk (HealthReport::all_slow).
   bool all_slow() const { return all_slow_for_ > 0; }
 
  private:

@@ -139,7 +139,7 @@ class Catalog {
   PartitionId FindFirstOrigin(PartitionId partition) const;
   // Returns the records that are not kReady.
   std::vector<std::pair<std::string, CatalogRecord>> ListUnfinished() const;
-  // Takes no lock unless some record is unfinished.
+  // Returns whether `name` is an unfinished fork. Takes no lock if all records are finished.
   bool IsUnfinishedFork(const std::string& name) const;
   std::size_t size() const;
   // Ids below the result were handed out once, and are never handed out again.

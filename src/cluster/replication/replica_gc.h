@@ -1,6 +1,7 @@
-// ReplicaGc removes the replicas of this node that their groups have replaced. It learns that from the group's
-// descriptor, which wakes nothing. The descriptor comes late, needs the meta partition, and exists from cluster version 3
-// on. So a removed replica that is open also asks for votes, or asks outright, and the leader tells its node to drop it.
+// ReplicaGc removes the replicas of this node that their groups have replaced. It learns of a
+// removal from the group's descriptor, without waking the group. But the descriptor lags, needs the
+// meta partition, and exists only from cluster version 3 on. So the leader also orders the removal
+// when a former member asks for votes, or asks whether it is still a member.
 //
 // Safe from any thread.
 #pragma once

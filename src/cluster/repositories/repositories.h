@@ -47,7 +47,8 @@ struct RepositoriesOptions {
   int openings_max = 1;  // See NodeOptions::openings_max.
   // The limit of waiting callers for one repository. Further callers get kResourceExhausted.
   std::size_t waiters_max = 10'000;
-  // Returns the value for kAfterHooksKey. If it returns 0, the key is not written.
+  // Returns the creation time of the newest webhook or script, in microseconds since 1970. A new
+  // repository stores it under kAfterHooksKey, unless it is 0.
   std::function<std::int64_t()> newest_hook{};
   // Called before a replica is opened, and after it was closed.
   std::function<void(PartitionId)> on_changed = [](PartitionId) {};

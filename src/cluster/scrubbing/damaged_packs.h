@@ -3,7 +3,7 @@
 // A pack is named after its bytes. As soon as one relative has an intact file of that name, for example from a copy, one
 // pass gives it to all others. It verifies the file once, and opens no sleeping replica (docs/decisions/0086).
 //
-// The class stores no state on disk: after a start, the files are read again. Relink() is for one
+// The class stores no state on disk: after a restart, the files are read again. Relink() is for one
 // thread at a time. The rest is safe from any thread. Calls block on the disk.
 #pragma once
 

@@ -13,8 +13,9 @@
 // damaged pack. After the first repair, DamagedPacks replaces the other links.
 // A third PackScanner reads the rest of the family at the usual rate.
 //
-// Suspects and verdicts are durable (scrubbing/suspects_file.h). A verdict lasts until a check finds the replica whole, or
-// its data is deleted. After a start, Confirm() checks each suspect again.
+// Suspects and verdicts are durable (scrubbing/suspects_file.h). A verdict lasts until a check
+// finds the replica whole, or its data is deleted. After a restart, Confirm() checks each suspect
+// again.
 //
 // Scan(), ScanFamilies(), Confirm() and Examine() are each for one thread at a time, and block. The
 // rest is safe from any thread. AddSuspect() and the Note...() functions wait for the disk if they

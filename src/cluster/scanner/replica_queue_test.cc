@@ -44,6 +44,8 @@ class ReplicaScannerTest : public ::testing::Test {
     ScannedReplica replica{.partition = partition, .name = name_};
     if (catalog_.contains(partition)) {
       replica.record.emplace();
+    }
+    if (replica.record && partition >= first_here_) {
       replica.member = log::Member();
     }
     return replica;
@@ -51,7 +53,8 @@ class ReplicaScannerTest : public ::testing::Test {
 
   env::ManualEnv env_;
   std::set<PartitionId> catalog_;
-  std::string name_;  // The name of every replica.
+  PartitionId first_here_{};  // The repositories before it have no replica on this node.
+  std::string name_;          // The name of every replica.
   int reads_ = 0;
   ChangedReplicas changed_;
   ReplicaScanner scanner_{{.clock = env_,
@@ -101,6 +104,18 @@ TEST_F(ReplicaScannerTest, ALatePassJoinsTheRoundWhichKeepsItsPace) {
   EXPECT_EQ(late.front(), 16U);
   EXPECT_THAT(late, ::testing::UnorderedElementsAreArray(early));
   EXPECT_EQ(reads_, 55);
+}
+
+TEST_F(ReplicaScannerTest, OnlyTheReplicasOfThisNodeSlowAPassDown) {
+  Create(210);
+  first_here_ = PartitionId{201};
+  Ids offered;
+  const auto subscription = Subscribe(Feed::kSlowPasses, offered);
+  scanner_.RequestPass(subscription);
+
+  scanner_.Continue(subscription);
+
+  EXPECT_EQ(offered.size(), 210U);
 }
 
 TEST_F(ReplicaScannerTest, OnlyADeletionReachesSubscribersWithoutChanges) {

@@ -3,10 +3,11 @@
 namespace quorate::cluster {
 namespace {
 
-// A step reads at most so many replicas, and the next one begins a second later, or sooner after a shorter step.
-constexpr std::int64_t kQuickScansPerSecond = 10'000;
-constexpr std::int64_t kSlowScansPerSecond =
-    15;  // In a large store, each takes over a millisecond.
+// Each scan is charged a time. A step ends once it is charged kStepTime, and the next one begins that much later.
+constexpr std::chrono::microseconds kStepTime = std::chrono::seconds(1);
+constexpr std::chrono::microseconds kQuickScanTime(100);
+// In a large store, reading the folders of a replica takes over a millisecond.
+constexpr std::chrono::milliseconds kFolderScanTime(67);
 
 }  // namespace
 
@@ -60,13 +61,11 @@ bool ReplicaScanner::Step(Subscription subscription, bool hurries) {
   lock.Lock();
   if (hurries ? round.place < subscriber.requested_end : now >= round.next_step) {
     lock.Unlock();
-    const std::int64_t per_second = is_slow ? kSlowScansPerSecond : kQuickScansPerSecond;
-    std::int64_t scans = 0;
-    while (scans < per_second && OfferNext(is_slow)) {
-      ++scans;
+    std::chrono::microseconds charged(0);
+    while (charged < kStepTime && OfferNext(is_slow, charged)) {
     }
     lock.Lock();
-    round.next_step = now + std::chrono::nanoseconds(std::chrono::seconds(scans)) / per_second;
+    round.next_step = now + std::min(charged, kStepTime);
   }
   return round.place >= subscriber.requested_end;
 }
@@ -86,7 +85,7 @@ void ReplicaScanner::OfferChanges() {
 }
 
 // Advances the round by one repository, or to its next lap. Returns false if no pass is under way.
-bool ReplicaScanner::OfferNext(bool is_slow) {
+bool ReplicaScanner::OfferNext(bool is_slow, std::chrono::microseconds& charged) {
   MutexLock lock(mutex_);
   Place& place = rounds_[is_slow].place;
   const auto in_pass = [&](const Subscriber& one) {
@@ -101,6 +100,7 @@ bool ReplicaScanner::OfferNext(bool is_slow) {
   lock.Unlock();
   if (!next.empty()) {
     const ScannedReplica replica = Read(next.front());
+    charged += is_slow && replica.is_here() ? kFolderScanTime : kQuickScanTime;
     for (const Offer* offer : offers) {
       (*offer)(replica);
     }

@@ -123,7 +123,7 @@ class ReplicaScanner {
   void BeginPass(Subscriber& subscriber) QUORATE_REQUIRES(mutex_);
   bool Step(Subscription subscription, bool hurries);
   void OfferChanges();
-  bool OfferNext(bool is_slow);
+  bool OfferNext(bool is_slow, std::chrono::microseconds& charged);
   std::vector<const Offer*> ListOffers(const std::function<bool(const Subscriber&)>& wants) const
       QUORATE_REQUIRES(mutex_);
 

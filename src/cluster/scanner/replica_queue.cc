@@ -226,7 +226,13 @@ microseconds ReplicaQueue::FindLongestDelay() {
       return *delay;
     }
   }
-  return microseconds(0);
+  // The other entries wait for the next call, and count with the delays that they had last.
+  microseconds longest(0);
+  const MutexLock lock(mutex_);
+  for (const auto& [partition, entry] : entries_) {
+    longest = std::max(longest, entry.delay);
+  }
+  return longest;
 }
 
 std::uint64_t ReplicaQueue::serial() const {

@@ -333,6 +333,18 @@ TEST_F(ReplicaQueueTest, OpenReplicasTakeSlotsAndStayQueuedWhileTheyAreDue) {
   EXPECT_EQ(RunAfter(58s), Ids{2});
 }
 
+TEST_F(ReplicaQueueTest, ABacklogShowsAfterAnotherNodeHasDoneItsFirstEntries) {
+  job_.per_run = 1;
+  job_.count_slots = [] { return 0; };
+  due_ = {{1, 3h}, {2, 2h}};
+  Start(2);
+  EXPECT_EQ(RunAfter(0s), Ids());
+
+  due_.erase(1);
+
+  EXPECT_EQ(queue_->FindLongestDelay(), 2h);
+}
+
 TEST_F(ReplicaQueueTest, AFullQueueFindsTheDroppedReplicasAgain) {
   int slots = 0;
   job_.count_slots = [&slots] { return slots; };

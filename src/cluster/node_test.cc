@@ -231,6 +231,20 @@ TEST_P(NodeTest, ForOneMoreTheLeastRecentlyUsedIsClosed) {
   EXPECT_FALSE(first.expired());
 }
 
+TEST_P(NodeTest, TheLeftoversOfAClosedReplicaGoButNotThePackOfARepair) {
+  ASSERT_TRUE(world_.Open());
+  const PartitionId partition = world_.Create("a").value()->partition();
+  world_.Close();
+  const std::string incoming =
+      fmt::format("{}/partitions/{}/incoming/", world_.options.data_directory, partition.value);
+  ASSERT_TRUE(world_.files.CreateDirectories(incoming + "of-a-push"));
+  ASSERT_TRUE(world_.files.CreateDirectories(incoming + "relink"));
+
+  ASSERT_TRUE(world_.Open());
+
+  EXPECT_THAT(world_.files.ListIfPresent(incoming).value(), ElementsAre("relink"));
+}
+
 TEST_P(NodeTest, OpensMoreThanItKeepsOpen) {
   world_.options.open_partitions_max = 3;
   ASSERT_TRUE(world_.Open());

@@ -17,6 +17,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -26,6 +27,9 @@
 #include "log/log_store.h"
 
 namespace quorate::cluster {
+
+// In this folder of a replica's incoming/, the repair of a relative verifies a pack, even while the replica is closed.
+inline constexpr std::string_view kRelinkFolder = "relink";
 
 // Returns whether a directory without VERSION may have a file of this name, because an unfinished
 // start has left it or the file system made it. Any other file means that the path is wrong.

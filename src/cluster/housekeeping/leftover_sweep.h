@@ -3,6 +3,10 @@
 // closed. It needs one pass after each start.
 #pragma once
 
+#include <string>
+#include <utility>
+#include <vector>
+
 #include "cluster/repositories/repositories.h"
 #include "cluster/scanner/replica_queue.h"
 
@@ -11,19 +15,31 @@ namespace quorate::cluster {
 // The arguments must outlive the job.
 inline ReplicaJob MakeLeftoverSweep(env::FileSystem& files, const DataDirectory& data,
                                     const LocalRecords& records, Repositories& repositories) {
-  const auto incoming = [&](PartitionId id) {
-    return data.partition(records.StoredAs(id)) + "/incoming";
+  const auto list = [&](PartitionId id) {
+    const std::string incoming = data.partition(records.StoredAs(id)) + "/incoming/";
+    Result<std::vector<std::string>> names = files.List(incoming);
+    std::vector<std::string> paths = names ? *std::move(names) : std::vector<std::string>();
+    std::erase(paths, kRelinkFolder);
+    for (std::string& path : paths) {
+      path.insert(0, incoming);
+    }
+    return paths;
   };
-  return {.name = "sweep_leftovers",
-          .feed = ReplicaScanner::Feed::kSlowPasses,
-          .find_due =
-              [&, incoming](const ScannedReplica& replica) {
-                return DueIf(files.Exists(incoming(replica.partition)));
-              },
-          .process =
-              [&, incoming](PartitionId id, const env::Cancelled&) {
-                return repositories.RunIfClosed(id, [&] { return files.RemoveAll(incoming(id)); });
-              }};
+  const auto remove = [&files, list](PartitionId id) -> Status {
+    for (const std::string& path : list(id)) {
+      QUORATE_TRY(files.RemoveAll(path));
+    }
+    return Ok();
+  };
+  return {
+      .name = "sweep_leftovers",
+      .feed = ReplicaScanner::Feed::kSlowPasses,
+      .find_due =
+          [list](const ScannedReplica& replica) { return DueIf(!list(replica.partition).empty()); },
+      .process =
+          [&repositories, remove](PartitionId id, const env::Cancelled&) {
+            return repositories.RunIfClosed(id, [&] { return remove(id); });
+          }};
 }
 
 }  // namespace quorate::cluster

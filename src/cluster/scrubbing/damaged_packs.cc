@@ -186,7 +186,8 @@ void DamagedPacks::RelinkFile(const Key& key, const Paths& links, const std::sto
     if (!format) {
       continue;
     }
-    const std::string scratch = deps_.data.partition(candidate.storage_id) + "/incoming/relink/";
+    const std::string scratch = deps_.data.partition(candidate.storage_id) + "/incoming/" +
+                                std::string(kRelinkFolder) + "/";
     objects::FamilyFiles family(
         {.relatives = {}, .to = scratch, .format = *format, .cancelled = env::OnStop(cancelled)},
         deps_.env.files);

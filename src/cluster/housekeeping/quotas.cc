@@ -276,8 +276,8 @@ Quotas::Changes Quotas::ReportHere(bool fresh, Cursor cursor) {
   const MutexLock reporting(reporting_);
   FollowScopes();
   if (fresh || deps_.env.clock.Monotonic() >= here_expires_) {
-    for (const std::shared_ptr<Partition>& open : deps_.repositories.OpenPartitions()) {
-      uncounted_.Review(open->id());  // The scanner does not report pushes.
+    for (const PartitionId partition : deps_.repositories.ListUnclosed()) {
+      uncounted_.Review(partition);  // The scanner reports pushes only once the replica has closed.
     }
     uncounted_.Drain();
     here_expires_ = deps_.env.clock.Monotonic() + deps_.period / 2;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <ranges>
 #include <utility>
 
 #include "base/catch_exceptions.h"
@@ -473,6 +474,11 @@ std::vector<std::shared_ptr<Partition>> Repositories::OpenPartitions() const {
     }
   }
   return open;
+}
+
+std::vector<PartitionId> Repositories::ListUnclosed() const {
+  const MutexLock lock(mutex_);
+  return slots_ | std::views::keys | std::ranges::to<std::vector>();
 }
 
 std::vector<PartitionId> Repositories::ClosedSince(std::uint64_t& cursor, Closings which) const {

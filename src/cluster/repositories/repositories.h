@@ -130,6 +130,8 @@ class Repositories {
 
   // Returns the partitions of the repositories that are open and serve.
   std::vector<std::shared_ptr<Partition>> OpenPartitions() const;
+  // Also returns the repositories that are being opened or closed, or are fenced.
+  std::vector<PartitionId> ListUnclosed() const;
   // Implements RepositoryManager::ClosedSince().
   std::vector<PartitionId> ClosedSince(std::uint64_t& cursor, Closings which) const;
   // Implements RepositoryManager::ReadStored().

@@ -1,5 +1,6 @@
 // Private keys of SSH in OpenSSH's format (PROTOCOL.key) and in PEM, and the encodings of RFC 4251. Pure.
-// OpenSSL does the cryptography. No error quotes a key.
+// OpenSSL does the cryptography. No error quotes a key. libssh 0.10 cannot replace this parser: it has no function that
+// signs, and it fails to export the secret of an RSA key in OpenSSH's format, or either half of an Ed25519 key in PKCS #8.
 #pragma once
 
 #include <openssl/types.h>

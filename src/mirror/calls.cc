@@ -3,7 +3,6 @@
 #include <optional>
 #include <utility>
 
-#include "cluster/cluster_admin.h"
 #include "mirror/call_fields.h"
 
 namespace quorate::mirror {
@@ -38,12 +37,12 @@ std::set<std::uint64_t> Collect(const Answers& answers, StatusBoard& board) {
   return running;
 }
 
-void AnswerWith(cluster::Node& node, std::function<Answer(const Question&)> answer) {
-  node.admin().SetProbe(cluster::ProbeTopic::kMirrors,
-                        [answer = std::move(answer)](const std::string& bytes) {
-                          const std::optional<Question> question = DecodeFields<Question>(bytes);
-                          return question ? EncodeFields(answer(*question)) : std::string();
-                        });
+void AnswerWith(cluster::ClusterAdmin admin, std::function<Answer(const Question&)> answer) {
+  admin.SetProbe(cluster::ProbeTopic::kMirrors,
+                 [answer = std::move(answer)](const std::string& bytes) {
+                   const std::optional<Question> question = DecodeFields<Question>(bytes);
+                   return question ? EncodeFields(answer(*question)) : std::string();
+                 });
 }
 
 }  // namespace quorate::mirror

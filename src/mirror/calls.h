@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "cluster/cluster_admin.h"
 #include "cluster/node.h"
 #include "mirror/status.h"
 
@@ -48,6 +49,6 @@ Answers AskAll(cluster::Node& node, const Question& question);
 std::set<std::uint64_t> Collect(const Answers& answers, StatusBoard& board);
 
 // `answer` is used until Node::Stop(). It may read the store, but waits for no other node.
-void AnswerWith(cluster::Node& node, std::function<Answer(const Question&)> answer);
+void AnswerWith(cluster::ClusterAdmin admin, std::function<Answer(const Question&)> answer);
 
 }  // namespace quorate::mirror

@@ -20,7 +20,7 @@ Mirrors::Mirrors(HostOptions hosts, const service::Services& services, env::Stra
 
 void Mirrors::Start() {
   using namespace std::chrono_literals;
-  AnswerWith(deps_.node, [this](const Question& question) { return AnswerTo(question); });
+  AnswerWith(deps_.node.admin(), [this](const Question& question) { return AnswerTo(question); });
   tasks_.Add("schedule_mirrors", {1s}, [this] {
     runner_.CancelOutdated();
     schedule_.Poll();

@@ -4,7 +4,6 @@
 #include <sys/un.h>
 
 #include <chrono>
-#include <cstdlib>
 #include <filesystem>
 #include <memory>
 #include <optional>
@@ -114,7 +113,7 @@ Result<HostPort> AddressOf(const Config& config) {
   return address;
 }
 
-Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node) {
+Result<service::ServiceOptions> ServiceOptionsOf(const Config& config) {
   service::ServiceOptions options;
   options.webhook_hosts = SplitList(config.webhook_hosts);
   options.archive = ArchivePlaceOf(config);
@@ -137,7 +136,6 @@ Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const clu
   options.lfs_file_bytes_max = static_cast<std::uint64_t>(config.object_bytes);
   options.in_process_fetch_objects_max =
       static_cast<std::uint32_t>(config.in_process_fetch_objects);
-  options.views_directory = node.views_directory();
   options.path_variable = git::SearchPath();
   return options;
 }

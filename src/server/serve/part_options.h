@@ -7,7 +7,7 @@
 #include "archive/format/archive_files.h"
 #include "base/host_port.h"
 #include "base/result.h"
-#include "cluster/node.h"
+#include "cluster/common/node_options.h"
 #include "env/logger.h"
 #include "http/server.h"
 #include "peer/tcp_links.h"
@@ -29,7 +29,7 @@ archive::ArchivePlace ArchivePlaceOf(const Config& config);
 
 // Where the HTTP server listens.
 Result<HostPort> AddressOf(const Config& config);
-Result<service::ServiceOptions> ServiceOptionsOf(const Config& config, const cluster::Node& node);
+Result<service::ServiceOptions> ServiceOptionsOf(const Config& config);
 Result<http::HttpOptions> HttpOptionsOf(const Config& config, env::Logger& logger);
 
 }  // namespace quorate::server

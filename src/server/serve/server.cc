@@ -41,13 +41,13 @@ using std::chrono::milliseconds;
 constexpr std::chrono::minutes kNewFor(10);
 
 // A load balancer must avoid a node that leaves, was removed, or is cut off.
-Status CheckServes(const cluster::Node& node) {
-  const cluster::Membership::State membership = node.membership().FindState();
-  if (membership == cluster::Membership::State::kStays) {
-    return node.membership().CheckReady();
+Status CheckServes(const cluster::Membership& membership) {
+  const cluster::Membership::State state = membership.FindState();
+  if (state == cluster::Membership::State::kStays) {
+    return membership.CheckReady();
   }
   return Error(Code::kUnavailable,
-               membership == cluster::Membership::State::kLeaves
+               state == cluster::Membership::State::kLeaves
                    ? "this node is leaving its cluster"
                    : "this node was removed from its cluster; it can join again with an "
                      "empty data directory");
@@ -99,7 +99,8 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   const Status opened = server->StartNode(options);
   server->StopWaiting();
   QUORATE_TRY(opened);
-  server->service_options_ = QUORATE_TRY(ServiceOptionsOf(config, server->node()));
+  server->service_options_ = QUORATE_TRY(ServiceOptionsOf(config));
+  server->service_options_.views_directory = server->node().views_directory();
   // Its port may have been chosen just now.
   server->http_options_.peer_address = IsConfiguredForPeers(config) ? config.peer : "";
   QUORATE_TRY(server->StartArchiver());
@@ -126,7 +127,7 @@ milliseconds Server::AnnounceStop() {
 
 Status Server::CheckReady() const {
   QUORATE_TRY(stop_notice_.Check());
-  QUORATE_TRY(CheckServes(*node_));
+  QUORATE_TRY(CheckServes(node_->membership()));
   return administrator_ ? administrator_->Check() : Ok();
 }
 

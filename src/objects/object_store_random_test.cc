@@ -236,8 +236,8 @@ TEST(InjectedBugsTest, NoticesIndexesThatAreThereBeforeTheirPack) {
   ExpectNoticed({.publish_index_first = true});
 }
 
-TEST(InjectedBugsTest, NoticesThatPacksAreJoinedWhichAStartNeeds) {
-  ExpectNoticed({.join_needed_packs = true});
+TEST(InjectedBugsTest, NoticesThatPacksAreRepackedWhichAStartNeeds) {
+  ExpectNoticed({.repack_needed_packs = true});
 }
 
 TEST(InjectedBugsTest, NoticesIndexesThatNameReplacedPacks) {

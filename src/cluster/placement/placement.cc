@@ -248,7 +248,7 @@ bool Placement::Feeds(PartitionId partition) const {
   return found != feeds_.end() && found->second == Feed::kCopy;
 }
 
-int Placement::CountFreeFeeds() const {
+int Placement::CountFreeCopySlots() const {
   const auto copies = [](const auto& one) { return one.second == Feed::kCopy; };
   const MutexLock lock(mutex_);
   return kFeedsMax - static_cast<int>(std::ranges::count_if(feeds_, copies));
@@ -270,7 +270,7 @@ void Placement::ForgetClosedFeeds() {
 MemberPlan Placement::NotePlan(PartitionId partition, const GroupPlan& plan) {
   const bool adds =
       plan.addition && !plan.members.change &&
-      (partition == kMetaPartition || plan.feed == Feed::kCopy || CountFreeFeeds() > 0);
+      (partition == kMetaPartition || plan.feed == Feed::kCopy || CountFreeCopySlots() > 0);
   const MutexLock lock(mutex_);
   if (plan.members.complete) {
     complete_.insert(partition);

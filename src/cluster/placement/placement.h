@@ -82,7 +82,7 @@ class Placement {
   // Returns whether a read replica is copying the group, which must stay awake for the copy.
   bool Feeds(PartitionId partition) const;
   // Returns the number of copies to read replicas that may still start.
-  int CountFreeFeeds() const;
+  int CountFreeCopySlots() const;
 
   // Orders `node` to move one replica of the group, if that node leads the group within the next
   // minute. The order may get lost.

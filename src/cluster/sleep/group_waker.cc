@@ -35,7 +35,7 @@ GroupWaker::GroupWaker(const Deps& deps)
                   [this](const auto& one) { return DueIf(FindNeed(one) == Need::kReadReplica); },
               .process = [this](PartitionId id, const auto&) { return unfed_.Wake(id), Ok(); },
               .is_busy = std::bind_front(&GroupWaker::IsStarting, this),
-              .count_slots = [this] { return deps_.placement.CountFreeFeeds(); }}),
+              .count_slots = [this] { return deps_.placement.CountFreeCopySlots(); }}),
       // A group of one is closed whatever it lacks. While a node is silent or full, waking it may not help.
       closed_(
           deps.queues,

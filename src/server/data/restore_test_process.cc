@@ -96,7 +96,7 @@ RestoreTestResult WatchRestoreTest(const RestoreTestOptions& options,
   const std::unique_ptr<env::Volume> volume =
       QUORATE_TRY(env::PosixMounts().OpenVolume(options.directory));
   env::Future<RestoreTestResult> result;
-  const env::Thread restore("trial", [&, done = result.NewCallback()]() mutable {
+  const env::Thread restore("restore-test", [&, done = result.NewCallback()]() mutable {
     std::move(done)(CatchExceptions([&] { return RestoreForTest(options, request, *volume); }));
   });
   for (;;) {
@@ -156,7 +156,7 @@ RestoreTestResult AskRestoreTestProcess(const RestoreTestOptions& options,
   const std::string said = QUORATE_TRY(child->ReadStderr(kSaidBytesMax));
   const int status = QUORATE_TRY(child->Wait());
   if (cancelled.stop_requested()) {
-    return Error(Code::kCancelled, "the trial restore was stopped");
+    return Error(Code::kCancelled, "the restore test was stopped");
   }
   RestoreTestAnswer answer;
   FieldReader reader(output);

@@ -482,7 +482,7 @@ archive::RestoreTestRunner Server::NewRestoreTestRunner(std::string_view purpose
       "{}/{}-{}-{}",
       config_.backup_scratch.empty() ? node_->views_directory() : config_.backup_scratch, purpose,
       HexEncode(node_->metadata().cluster_id), node_->id().value);
-  static_cast<void>(files_.RemoveAll(directory));  // After a crash. Each trial tries again.
+  static_cast<void>(files_.RemoveAll(directory));  // After a crash. Each restore test retries.
   return RestoreTestInChild(
       {.archive = service_options_.archive,
        .directory = directory,

@@ -93,7 +93,7 @@ Result<std::string> WriteStream(StoreContext& context, PackStream& stream,
     const std::uint64_t before = std::exchange(written, written + piece.size());
     if (written > std::max(request.bytes_max, request.bytes_max_in_need)) {
       return Error(Code::kResourceExhausted,
-                   "the joint pack needs more space than the disk has to spare");
+                   "the new pack needs more space than the disk has to spare");
     }
     QUORATE_TRY(file->Append(piece));
     QUORATE_TRY(before / kUnsentBytesMax == written / kUnsentBytesMax ? Ok() : file->WriteBehind());

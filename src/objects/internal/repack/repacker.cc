@@ -243,7 +243,7 @@ Result<std::string> Repacker::RepackChosen(const std::vector<PackFile>& with_dro
         return RepackChosen(with_dropped, rest, packs, report);
       }
       return Error(Code::kResourceExhausted,
-                   "joining packs needs " + std::to_string(CountBytes(packs) >> 20) +
+                   "the repack needs " + std::to_string(CountBytes(packs) >> 20) +
                        " MiB, and the disk has " + std::to_string(request.bytes_max >> 20) +
                        " to spare");
     }

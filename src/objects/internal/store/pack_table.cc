@@ -55,7 +55,7 @@ void PackTable::EraseRetired(std::vector<PackFile>& packs) const {
 void PackTable::EraseNamedByLog(std::vector<PackFile>& packs, Lsn durable) {
   const MutexLock lock(mutex_);
   std::erase_if(installed_, [durable](const auto& item) { return item.second <= durable; });
-  if (QUORATE_INJECTED(context_.options.testing, join_needed_packs)) {
+  if (QUORATE_INJECTED(context_.options.testing, repack_needed_packs)) {
     installed_.clear();
   }
   std::erase_if(packs, [this](const PackFile& pack)

@@ -108,6 +108,21 @@ test_expect_success 'nor does it open references that were hidden or protected l
   "$QUORATE" restore "$work/rules_archive" --data "$work/exact" --until "$before_purge" --revive-access --revive-purged | grep "but restored: the right to fetch" &&
   start_node exact "$work/exact" && other_pids+=("$node_pid") && same "$(refs "$node_url/t/a.git" | grep -c "private\|v1$")" 2 && send :release'
 
+test_expect_success 'a restore repeats later denials of force-pushes and deletions' '
+  mkdir "$work/denials_archive" && printf "[backup]\ntarget = \"%s\"\n" "$work/denials_archive" >"$work/denials_config" &&
+  start_node denials "$work/denials" --create-on-push true --config "$work/denials_config" && other_pids+=("$node_pid") &&
+  git init --quiet denied && test_commit denied one && test_commit denied two && git -C denied push --quiet "$node_url/t/a.git" main main:side &&
+  eventually grep -r "^ref refs/heads/side" "$work/denials_archive/repositories" && sleep 1 && allowed=$(date --utc "+%F %T") && sleep 1.1 &&
+  for name in denyNonFastForwards denyDeletes; do "$QUORATE" repo config set t/a receive.$name true --server "$node_url" || return 1; done &&
+  eventually grep -r "^config receive.denydeletes" "$work/denials_archive/repositories" && kill "$node_pid" && wait "$node_pid" &&
+  "$QUORATE" restore "$work/denials_archive" --data "$work/denying" --until "$allowed" >said &&
+  grep "not restored: the right to force-push branches in t/a$" said && grep "not restored: the right to delete branches in t/a$" said &&
+  start_node denying "$work/denying" && other_pids+=("$node_pid") &&
+  test_must_fail git -C denied push "$node_url/t/a.git" +main~:main 2>said && grep "denying non-fast-forward" said &&
+  test_must_fail git -C denied push "$node_url/t/a.git" :side 2>said && grep "denying ref deletion" said &&
+  "$QUORATE" restore "$work/denials_archive" --data "$work/allowing" --until "$allowed" --revive-access | grep "but restored: the right to delete branches" &&
+  start_node allowing "$work/allowing" && other_pids+=("$node_pid") && git -C denied push --quiet "$node_url/t/a.git" +main~:main :side'
+
 test_expect_success 'a restore closes an unused data directory to other accounts' '
   start_node unused "$work/unused" && kill "$node_pid" && wait "$node_pid" && chmod 755 "$work/unused" &&
   "$QUORATE" restore "$work/rules_archive" --data "$work/unused" && same "$(stat --format %a "$work/unused")" 750'

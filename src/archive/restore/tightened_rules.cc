@@ -7,9 +7,12 @@
 #include <array>
 #include <cstddef>
 #include <set>
+#include <string_view>
 #include <utility>
 
 #include "access/records.h"
+#include "archive/format/words.h"
+#include "git/config/config_value.h"
 #include "git/config/repository_settings.h"
 #include "git/rules/hidden_refs.h"
 #include "git/rules/ref_protection.h"
@@ -157,11 +160,73 @@ void TightenProtection(const git::RefProtection* before, const git::RefProtectio
   }
 }
 
+int RankForcePushes(const Variables& variables) {
+  return SettingsOf(variables).deny_non_fast_forwards ? 0 : 1;
+}
+
+int RankDeletions(const Variables& variables) {
+  return SettingsOf(variables).deny_deletes ? 0 : 1;
+}
+
+int RankDeletionOfDefaultBranch(const Variables& variables) {
+  using DenyAction = git::RepositorySettings::DenyAction;
+  const DenyAction action = SettingsOf(variables).deny_delete_current;
+  if (action == DenyAction::kRefuse) {
+    return 0;
+  }
+  return action == DenyAction::kUnset ? 1 : 2;  // By default a push may still replace the branch.
+}
+
+// A client may ask for visible references, for all tips, for all reachable commits, or for anything.
+int RankFetchesById(const Variables& variables) {
+  const git::RepositorySettings settings = SettingsOf(variables);
+  const auto allows = [&](const char* name) {
+    const std::vector<std::string> values = ValuesIn(variables, name);
+    return values.empty() ? settings.allow_any_id_in_want
+                          : git::ParseConfigBool(values.back()).value_or(false);
+  };
+  if (!settings.checks_wants) {
+    return 3;
+  }
+  if (allows("uploadpack.allowreachablesha1inwant")) {
+    return 2;
+  }
+  return allows("uploadpack.allowtipsha1inwant") ? 1 : 0;
+}
+
+// Variables that together limit one right of all clients.
+struct Denial {
+  std::string_view variables;               // Separated by spaces.
+  int (*rank)(const Variables& variables);  // A higher rank allows all that a lower one does.
+  const char* right;
+};
+constexpr std::array<Denial, 4> kDenials = {
+    {{"receive.denynonfastforwards", RankForcePushes, "force-push branches"},
+     {"receive.denydeletes", RankDeletions, "delete branches"},
+     {"receive.denydeletecurrent", RankDeletionOfDefaultBranch, "delete the default branch"},
+     {"uploadpack.allowanysha1inwant uploadpack.allowreachablesha1inwant "
+      "uploadpack.allowtipsha1inwant",
+      RankFetchesById, "fetch objects by id"}}};
+
+void TightenDenials(const Variables& moment, const Variables& later, TightenedRules& found) {
+  for (const Denial& denial : kDenials) {
+    if (denial.rank(later) >= denial.rank(moment)) {
+      continue;
+    }
+    found.rights.push_back(fmt::format("the right to {}", denial.right));
+    for (const std::string_view word : WordsOf(denial.variables, ' ')) {
+      const std::string name(word);
+      found.changes[name] = ValuesIn(later, name);
+    }
+  }
+}
+
 }  // namespace
 
 TightenedRules FindTightenedRules(const Variables& moment, const Variables& later) {
   TightenedRules found;
   TightenHiding(moment, later, found);
+  TightenDenials(moment, later, found);
   const std::vector<git::RefProtection> before = SettingsOf(moment).protections;
   const std::vector<git::RefProtection> after = SettingsOf(later).protections;
   for (const git::RefProtection& rule : after) {

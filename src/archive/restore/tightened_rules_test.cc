@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <cstddef>
 #include <string>
 #include <vector>
 
@@ -68,6 +70,58 @@ TEST(TightenedRulesTest, ANewProtectionCountsAndARemovedOneStays) {
                        {"protect.refs/tags/*.delete", {"nobody"}}}));
   EXPECT_THAT(FindTightenedRules(rule, {}).changes, IsEmpty());
   EXPECT_THAT(FindTightenedRules(rule, rule).changes, IsEmpty());
+}
+
+TEST(TightenedRulesTest, ALaterDenialCountsAndARemovedOneStays) {
+  const Variables denials = {{"receive.denynonfastforwards", {"true"}},
+                             {"receive.denydeletes", {"false", "yes"}}};
+
+  const TightenedRules found = FindTightenedRules({{"receive.denydeletes", {"false"}}}, denials);
+
+  EXPECT_EQ(found.changes, denials);
+  EXPECT_THAT(found.rights,
+              ElementsAre("the right to force-push branches", "the right to delete branches"));
+  EXPECT_THAT(FindTightenedRules(denials, {}).changes, IsEmpty());
+  EXPECT_THAT(FindTightenedRules(denials, denials).rights, IsEmpty());
+}
+
+// Each state allows more than those before it.
+void ExpectStricterStateWins(const std::vector<Variables>& states, const std::string& right) {
+  for (std::size_t moment = 0; moment < states.size(); ++moment) {
+    for (std::size_t later = 0; later < states.size(); ++later) {
+      SCOPED_TRACE(testing::Message() << "from " << moment << " to " << later);
+      TightenedRules found = FindTightenedRules(states[moment], states[later]);
+      found.changes.insert(states[moment].begin(), states[moment].end());
+      std::erase_if(found.changes, [](const auto& variable) { return variable.second.empty(); });
+      EXPECT_EQ(found.changes, states[std::min(moment, later)]);
+      EXPECT_EQ(found.rights, std::vector<std::string>(later < moment ? 1 : 0, right));
+    }
+  }
+}
+
+TEST(TightenedRulesTest, TheDefaultBranchKeepsTheStricterDenial) {
+  const std::string name = "receive.denydeletecurrent";
+
+  ExpectStricterStateWins({Variables{{name, {"refuse"}}}, Variables(), Variables{{name, {"warn"}}}},
+                          "the right to delete the default branch");
+  EXPECT_THAT(FindTightenedRules({{name, {"ignore"}}}, {{name, {"warn"}}}).rights, IsEmpty());
+}
+
+TEST(TightenedRulesTest, FetchesByIdKeepTheStricterLimit) {
+  ExpectStricterStateWins({Variables{{"uploadpack.allowanysha1inwant", {"false"}}},
+                           Variables{{"uploadpack.allowreachablesha1inwant", {"false"}}},
+                           Variables{{"uploadpack.allowanysha1inwant", {"false"}},
+                                     {"uploadpack.allowreachablesha1inwant", {"true"}}},
+                           Variables()},
+                          "the right to fetch objects by id");
+}
+
+TEST(TightenedRulesTest, RulesForCommitsAndLimitsAreNotRights) {
+  const Variables later = {{"pushrule.signed", {"true"}},
+                           {"receive.fsckobjects", {"true"}},
+                           {"receive.maxinputsize", {"1"}}};
+
+  EXPECT_THAT(FindTightenedRules({}, later).changes, IsEmpty());
 }
 
 }  // namespace

@@ -1,5 +1,7 @@
 // RepositoryManager::ChangeFormat(). A partition keeps its object format, so another partition takes over the name
 // (docs/decisions/0088).
+#include "cluster/repository_format_change.h"
+
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -45,6 +47,7 @@ struct EmptyRepository {
   std::optional<std::string> head_choice{};
   std::map<std::string, std::vector<std::string>> config{};
   LfsFileSizes lfs_files{};
+  bool is_successor = false;  // The repository has itself replaced another one.
 
   friend bool operator==(const EmptyRepository&, const EmptyRepository&) = default;
 };
@@ -57,30 +60,6 @@ Error ChangedDuringFormatChange() {
   return {Code::kUnavailable, "another client has just changed the repository; push again"};
 }
 
-// Whether the repository has had a reference, or has anything else that a successor would lack.
-Result<bool> HasFixedFormat(const txn::Snapshot& snapshot) {
-  bool is_fixed = QUORATE_TRY(snapshot.FindKey(kFormatChoiceKey)).has_value();
-  is_fixed |= QUORATE_TRY(snapshot.FindKey(txn::kPurgeListKey)).has_value();
-  is_fixed |= !QUORATE_TRY(ListConsumers(snapshot, kFirstRepository)).empty();
-  is_fixed |=
-      !QUORATE_TRY(snapshot.FindConfig(kFirstRepository, git::kImportStateVariable)).empty();
-  // A copy may have got its references without events.
-  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "refs/", [&is_fixed](const txn::Ref&) {
-    is_fixed = true;
-    return false;
-  }));
-  QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&is_fixed](const txn::RefEvent& event) {
-    is_fixed |= event.name != "HEAD";
-    return !is_fixed;
-  }));
-  QUORATE_TRY(
-      snapshot.ForEachKey(txn::kLfsKeyPrefix, [&is_fixed](std::string_view key, std::string_view) {
-        is_fixed |= !key.starts_with(txn::kLfsFilePrefix);
-        return !is_fixed;
-      }));
-  return is_fixed;
-}
-
 Result<EmptyRepository> ReadEmptyRepository(const txn::Snapshot& snapshot) {
   const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
   if (!info) {
@@ -91,6 +70,7 @@ Result<EmptyRepository> ReadEmptyRepository(const txn::Snapshot& snapshot) {
   }
   EmptyRepository empty{.default_branch = info->head.symref,
                         .head_choice = QUORATE_TRY(snapshot.FindKey(kHeadChoiceKey))};
+  empty.is_successor = QUORATE_TRY(snapshot.FindKey(kFormatChoiceKey)) == kFormatIsAdopted;
   QUORATE_TRY(snapshot.ForEachConfig(kFirstRepository, "", [&empty](const git::ConfigEntry& entry) {
     empty.config.emplace(entry.name, entry.values);
     return true;
@@ -141,7 +121,7 @@ class FormatChange {
   Status Replace() {
     const EmptyRepository empty =
         QUORATE_TRY(ReadEmptyRepository(QUORATE_TRY(txn::AwaitSnapshot(former_.transactions()))));
-    QUORATE_TRY(CheckCatalogAllows());
+    QUORATE_TRY(CheckCatalogAllows(empty));
     const PartitionId successor = QUORATE_TRY(MakeSuccessor(empty));
     QUORATE_FAULT("cluster.format_before_removal");
     Status removed = txn::StatusOf(txn::RunTransaction(
@@ -173,13 +153,15 @@ class FormatChange {
   }
 
   // Former names and mirrors would go with the partition, and a fork would lose its origin.
-  Status CheckCatalogAllows() {
+  Status CheckCatalogAllows(const EmptyRepository& empty) {
     const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(deps_.metadata.meta));
     const std::optional<CatalogRecord> record = QUORATE_TRY(ReadRecord(meta, name_));
     if (!record || record->partition != former_.partition()) {
       return ChangedDuringFormatChange();
     }
-    if (record->renames != 0 || record->identity.forked_from != PartitionId{} ||
+    // A successor got its name by one rename, which left no former name.
+    const bool was_renamed = record->renames > (empty.is_successor ? 1U : 0U);
+    if (was_renamed || record->identity.forked_from != PartitionId{} ||
         QUORATE_TRY(meta.FindKey(access::KeyOfMirrors(name_).Encode()))) {
       return FormatIsFixed();
     }
@@ -208,6 +190,9 @@ class FormatChange {
       for (const auto& [name, values] : empty.config) {
         QUORATE_TRY(transaction.StageConfig(kFirstRepository, name, std::nullopt, values));
       }
+      // The push may still fail, and the next one may have the other format.
+      QUORATE_TRY(transaction.StageKey(std::string(kFormatChoiceKey), std::nullopt,
+                                       std::string(kFormatIsAdopted)));
       return transaction.StageKey(std::string(kHeadChoiceKey), std::nullopt, empty.head_choice);
     };
     QUORATE_TRY(txn::RunTransaction(successor.transactions(), {.actor = actor_}, stage));
@@ -270,6 +255,34 @@ class FormatChange {
 };
 
 }  // namespace
+
+Result<bool> HasFixedFormat(const txn::Snapshot& snapshot) {
+  const auto info = QUORATE_TRY(snapshot.FindRepository(kFirstRepository));
+  const std::optional<std::string> choice = QUORATE_TRY(snapshot.FindKey(kFormatChoiceKey));
+  // SHA-256 is never the default, so it needs no key to count as chosen.
+  if (!info || (choice ? *choice != kFormatIsAdopted : info->format != git::ObjectFormat::kSha1)) {
+    return true;
+  }
+  bool is_fixed = QUORATE_TRY(snapshot.FindKey(txn::kPurgeListKey)).has_value();
+  is_fixed |= !QUORATE_TRY(ListConsumers(snapshot, kFirstRepository)).empty();
+  is_fixed |=
+      !QUORATE_TRY(snapshot.FindConfig(kFirstRepository, git::kImportStateVariable)).empty();
+  // A copy may have got its references without events.
+  QUORATE_TRY(snapshot.ForEachRef(kFirstRepository, "refs/", [&is_fixed](const txn::Ref&) {
+    is_fixed = true;
+    return false;
+  }));
+  QUORATE_TRY(snapshot.ForEachEvent(kFirstRepository, [&is_fixed](const txn::RefEvent& event) {
+    is_fixed |= event.name != "HEAD";
+    return !is_fixed;
+  }));
+  QUORATE_TRY(
+      snapshot.ForEachKey(txn::kLfsKeyPrefix, [&is_fixed](std::string_view key, std::string_view) {
+        is_fixed |= !key.starts_with(txn::kLfsFilePrefix);
+        return !is_fixed;
+      }));
+  return is_fixed;
+}
 
 Result<std::shared_ptr<Repository>> RepositoryManager::ChangeFormat(Repository& repository,
                                                                     git::ObjectFormat format,

@@ -50,6 +50,26 @@ test_expect_success 'an empty repository takes either format, and keeps its sett
       git -C wide push --quiet "$url/c/$branch.git" main:$branch && git ls-remote --symref "$url/c/$branch.git" | grep "^ref: refs/heads/$branch" || return 1
   done'
 
+test_expect_success 'a refused push does not fix the format' '
+  refuses() { test_must_fail git -C "$1" push "$url/$2.git" main:closed 2>said && grep protected said; } &&
+  offers() { curl --silent --fail "$url/$1.git/info/refs?service=git-receive-pack" | grep --text --only-matching "object-format=sha[0-9]*" | cut -d= -f2 | xargs; } &&
+  for name in back again renamed; do
+    q repo create l/$name && q repo config set l/$name protect.refs/heads/closed.push nobody &&
+      same "$(lfs_put "$url/l/$name.git" other)" 200 && refuses wide l/$name || return 1
+  done &&
+  offered=$(offers l/back) && git -C narrow push --quiet "$url/l/back.git" main && has l/back narrow && same "$offered" "sha1 sha256" &&
+  same "$(lfs_get "$url/l/back.git" other)" 200 && refuses narrow l/back &&
+  refuses narrow l/again && git -C wide push --quiet "$url/l/again.git" main && has l/again wide &&
+  same "$(names_below l/)" "l/again l/back l/renamed"'
+
+test_expect_success 'a successful push or a rename after it does' '
+  q repo rename l/renamed l/moved && q repo create l/emptied &&
+  git -C wide push --quiet "$url/l/emptied.git" main:refs/tags/v1 && git -C wide push --quiet "$url/l/emptied.git" :refs/tags/v1 &&
+  test_must_fail git -C narrow push "$url/l/again.git" main 2>said && grep "hash algorithm" said && has l/again wide &&
+  for name in emptied moved; do
+    test_must_fail git -C narrow push "$url/l/$name.git" main 2>said && grep "this repository uses sha256" said || return 1
+  done && same "$(offers l/emptied)" "sha256 sha1"'
+
 test_expect_success 'a quota counts neither the repository nor its files twice' '
   q quota set k/ --repositories 1 --total 500k && q repo create k/art && git -C art lfs push --all "$url/k/art.git" &&
   q quota list | grep "(k/art)" && lfs_push art "$url/k/art.git" && has k/art art &&

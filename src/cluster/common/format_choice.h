@@ -1,5 +1,5 @@
-// This key in a repository's partition records that a user has chosen the repository's object
-// format (docs/formats/catalog.md).
+// This key in a repository's partition records how the repository got its object format
+// (docs/formats/catalog.md).
 #pragma once
 
 #include <string_view>
@@ -7,6 +7,8 @@
 namespace quorate::cluster {
 
 inline constexpr std::string_view kFormatChoiceKey = "format/choice";
-inline constexpr std::string_view kFormatIsChosen = "chosen";
+inline constexpr std::string_view kFormatIsChosen = "chosen";  // By a user.
+// The format is that of a push, which may have failed afterwards.
+inline constexpr std::string_view kFormatIsAdopted = "adopted";
 
 }  // namespace quorate::cluster

@@ -10,6 +10,7 @@
 
 namespace quorate::cluster {
 
+// A successor that returns to SHA-1 has the same mark.
 inline constexpr std::string_view kInterimMark = ".sha256-";
 inline constexpr std::size_t kInterimDigits = 8;
 

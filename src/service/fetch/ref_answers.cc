@@ -7,6 +7,7 @@
 
 #include "cluster/common/replica_ids.h"
 #include "cluster/common/unsafe_options.h"
+#include "cluster/repository_format_change.h"
 #include "git/protocol/advertisement.h"
 #include "service/repository_settings.h"
 #include "service/stale_read.h"
@@ -168,6 +169,14 @@ Result<RefCache::Answer> RenderV2Capabilities(const Services& services,
   return RefListing::Of(std::move(text));
 }
 
+// Returns the format that a repository without references offers to a push first. SHA-256 would
+// lock out the clients that know only SHA-1, although their push may still choose the format.
+Result<git::ObjectFormat> FirstOfferedFormat(const RepositoryView& view) {
+  const bool has_sha256 = view.info.format == git::ObjectFormat::kSha256 &&
+                          QUORATE_TRY(cluster::HasFixedFormat(view.snapshot));
+  return has_sha256 ? git::ObjectFormat::kSha256 : git::ObjectFormat::kSha1;
+}
+
 Result<RefCache::Answer> RenderReferences(const Services& services, const RepositoryView& view,
                                           git::Service service, git::ProtocolVersion version,
                                           const RefListing* former) {
@@ -183,6 +192,9 @@ Result<RefCache::Answer> RenderReferences(const Services& services, const Reposi
   AnswerParts parts = sections.Parts();
 
   git::AdvertisementOptions options = OptionsOf(view.info.format, service, version);
+  if (!fetches && parts.empty()) {
+    options.format = QUORATE_TRY(FirstOfferedFormat(view));
+  }
   ApplySettings(*settings, options);
   options.session_id = SessionId(services, *settings);
   std::optional<git::AdvertisedRef> head;

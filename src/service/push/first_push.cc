@@ -158,8 +158,7 @@ Awaitable<Result<RepositoryHandle>> AdoptFormat(const Services& services,
                                                 const git::PushRequest& request) {
   cluster::Node& node = services.deps.node;
   const git::ObjectFormat format = request.format.value_or(repository->format());
-  if (repository->format() != git::ObjectFormat::kSha1 || !request.expects_pack() ||
-      node.access().IsInStorage(repository->name())) {
+  if (!request.expects_pack() || node.access().IsInStorage(repository->name())) {
     co_return FormatMismatch(services, *repository, format);
   }
   CallerPool pool = services.admission.Threads(ThreadsFor::kCommands, client);

@@ -38,8 +38,8 @@ Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
                                                   const RequestContext& context, std::string name,
                                                   git::ObjectFormat format);
 
-// For a push in another object format than that of `repository`. A repository that has SHA-1 only by default takes the
-// format of its first push (RepositoryManager::ChangeFormat()). Otherwise the error names the remedy.
+// For a push in another object format than that of `repository`. A repository whose format no user has chosen takes
+// that of its first successful push (RepositoryManager::ChangeFormat()). Otherwise the error names the remedy.
 Awaitable<Result<RepositoryHandle>> AdoptFormat(const Services& services,
                                                 const RequestContext& context, net::Client& client,
                                                 RepositoryHandle repository,

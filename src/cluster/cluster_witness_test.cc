@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <thread>
 
 #include "cluster/disk/data_directory.h"
 #include "cluster/disk/inventory_record.h"
@@ -137,6 +138,31 @@ TEST_F(ClusterWitnessTest, TheStatusShowsWhatACheckHasFound) {
 
   ASSERT_TRUE(nodes_[0]->node->replica_checks().Run(*Open(*nodes_[0], "a"), {}));
   EXPECT_EQ(Findings().damaged, std::vector{partition_});
+}
+
+TEST_F(ClusterWitnessTest, PruningOutlastsALeaderChangeBeforeItsEntryIsCommitted) {
+  Begin(3);
+  const git::SmallPush unneeded = Push(*nodes_[0], "a", "unneeded").value();
+  const std::shared_ptr<Repository> repository = Open(*nodes_[0], "a");
+  ASSERT_TRUE(repository->transactions().status().leading);
+  for (const std::size_t other : {1U, 2U}) {
+    network_.SetDelay(AddressOf(0), AddressOf(other), std::chrono::milliseconds(50));
+  }
+  Result<PruneReport> pruned = PruneReport();
+  std::jthread pruning([&] { pruned = Prune(); });
+
+  // The entry reaches the others, but their acknowledgements are lost.
+  EXPECT_TRUE(Eventually([&] { return repository->transactions().status().in_flight > 0; }));
+  network_.CutOneWay(AddressOf(1), AddressOf(0));
+  network_.CutOneWay(AddressOf(2), AddressOf(0));
+  EXPECT_TRUE(Eventually([&] { return !repository->transactions().status().leading; }));
+  network_.Heal();
+  pruning.join();
+
+  ASSERT_TRUE(pruned) << pruned.error().ToString();
+  EXPECT_EQ(pruned->objects, 3U);
+  EXPECT_NE(pruned->entry, Lsn{});
+  EXPECT_FALSE(Has(1, unneeded.blob));
 }
 
 TEST_F(ClusterWitnessTest, PruningAtOnceAcceptsTheLossOfWhatNoReferenceNeeds) {

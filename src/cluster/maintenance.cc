@@ -76,6 +76,7 @@ Result<PruneReport> Maintenance::Prune(Repository& repository, PruneOptions opti
   if (deps_.others != nullptr) {
     hold.emplace(deps_.others->services().chosen_leaders(), repository.partition());
   }
+  bool may_have_removed = false;
   for (env::Retry retry = RetryWhileOpen(repository);;) {
     Result<PruneReport> report = repository.Prune(options);
     if (report) {
@@ -88,13 +89,18 @@ Result<PruneReport> Maintenance::Prune(Repository& repository, PruneOptions opti
       }
       return report;
     }
-    if (report.error().code() != Code::kNotLeader) {
-      return report;
+    // The next leader may have replaced the entry. A new plan then finds the same objects.
+    const bool is_unknown = report.error().code() == Code::kOutcomeUnknown;
+    may_have_removed |= is_unknown;
+    const bool needs_lead = is_unknown ? !repository.transactions().status().leading
+                                       : report.error().code() == Code::kNotLeader;
+    if (needs_lead) {
+      // There may be no leader just now.
+      static_cast<void>(deps_.ask_for_lead(repository.partition()));
     }
-    const Status asked = deps_.ask_for_lead(repository.partition());
-    static_cast<void>(asked);  // There may be no leader just now.
-    if (!retry.Pause()) {
-      return report;
+    if (!needs_lead || !retry.Pause()) {
+      return may_have_removed ? Error(Code::kOutcomeUnknown, report.error().message())
+                              : std::move(report).error();
     }
   }
 }

@@ -351,17 +351,21 @@ Result<std::optional<Lsn>> Partition::CommitDrop(objects::DropPlan& plan, Lsn pl
     QUORATE_TRY(StageReleaseOf(plan, transaction));
     return transaction.StageObjectDrop(kFirstRepository, plan.names());
   };
-  // If another node leads after the pause, the next attempt fails with kNotLeader.
+  // After the pause, the next attempt finds the entry if it was committed. Otherwise it fails if
+  // another node leads.
   env::Retry hand_over({.pause = kHandOverPause, .attempts = kHandOverPauses});
   const auto recovers = [&hand_over](const Error& error) {
-    return error.code() == Code::kUnavailable && hand_over.Pause();
+    return (error.code() == Code::kUnavailable || error.code() == Code::kOutcomeUnknown) &&
+           hand_over.Pause();
   };
   const Result<txn::CommitOutcome> outcome = txn::RunTransaction(
       *transactions_, {.isolation = txn::Isolation::kSerializable, .recovers = recovers}, stage);
   if (!outcome && outcome.error().code() == Code::kConflict) {
     return std::optional<Lsn>();
   }
-  return std::optional(QUORATE_TRY(outcome).lsn);
+  // An entry that was found again has no LSN, but this replica has applied it.
+  const Lsn entry = QUORATE_TRY(outcome).lsn;
+  return std::optional(entry == Lsn{} ? transactions_->status().applied : entry);
 }
 
 Status Partition::EraseRemoved(Lsn entry, Erasure erasure) {

@@ -55,6 +55,12 @@ class FileSystem {
   // outlive it.
   virtual Result<std::unique_ptr<WritableFile>> NewFile(const std::string& path);
 
+  // Overwrites or extends an existing file from `offset` on, which is at most its size. Neither in one
+  // step nor durable. The default writes the whole file again, which will do for fakes.
+  virtual Status WriteAt(const std::string& path, std::uint64_t offset, std::string_view bytes) {
+    return WriteFile(path, QUORATE_TRY(ReadFile(path)).replace(offset, bytes.size(), bytes));
+  }
+
   virtual Result<std::string> ReadFile(const std::string& path) = 0;
 
   // At most `size_max` bytes from `offset` on; fewer only at the end of the file.

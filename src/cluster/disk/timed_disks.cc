@@ -45,6 +45,10 @@ class TimedFiles final : public env::FileSystem {
     return std::unique_ptr<env::WritableFile>(
         std::make_unique<TimedFile>(std::move(file), path, *times_));
   }
+  Status WriteAt(const std::string& path, std::uint64_t offset, std::string_view bytes) override {
+    const DiskTimes::Operation timed(*times_, path, DiskWork::kWrite, bytes.size());
+    return below_.WriteAt(path, offset, bytes);
+  }
   Status Rename(const std::string& from, const std::string& to) override {
     const DiskTimes::Operation timed(*times_, to, DiskWork::kWrite);
     return below_.Rename(from, to);

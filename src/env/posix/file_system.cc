@@ -213,6 +213,16 @@ Result<std::unique_ptr<WritableFile>> PosixFileSystem::NewFile(const std::string
   return std::unique_ptr<WritableFile>(std::make_unique<PosixWritableFile>(std::move(file), path));
 }
 
+Status PosixFileSystem::WriteAt(const std::string& path, std::uint64_t offset,
+                                std::string_view bytes) {
+  FileDescriptor file = QUORATE_TRY(Open(path, O_WRONLY));
+  if (::lseek(file.fd(), static_cast<off_t>(offset), SEEK_SET) < 0) {
+    return SystemError(errno, "seek in " + path);
+  }
+  QUORATE_TRY(WriteAll(file, bytes, path));
+  return file.Close() == 0 ? Ok() : Status(SystemError(errno, "close " + path));
+}
+
 Result<std::string> PosixFileSystem::ReadFile(const std::string& path) {
   const FileDescriptor file = QUORATE_TRY(Open(path, O_RDONLY));
   return ReadUpTo(file, 0, SIZE_MAX, path);

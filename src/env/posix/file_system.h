@@ -18,6 +18,7 @@ class PosixFileSystem : public FileSystem {
   Status RemoveAll(const std::string& path) override;
   Status WriteFile(const std::string& path, std::string_view contents) override;
   Result<std::unique_ptr<WritableFile>> NewFile(const std::string& path) override;
+  Status WriteAt(const std::string& path, std::uint64_t offset, std::string_view bytes) override;
   Result<std::string> ReadFile(const std::string& path) override;
   Result<std::string> ReadRange(const std::string& path, std::uint64_t offset,
                                 std::size_t size_max) override;

@@ -28,13 +28,13 @@ endif()
 set(QUORATE_CARGO_TARGET_DIR ${default_cargo_dir} CACHE PATH "Where cargo builds the engine")
 
 set(engine_sources Cargo.toml Cargo.lock)
-foreach(source abi determinism error guards input lib log node polls probes reads ready status storage tests transfers)
+foreach(source abi codecs determinism error guards input lib log node polls probes reads ready status storage tests transfers)
   list(APPEND engine_sources src/${source}.rs)
 endforeach()
 list(TRANSFORM engine_sources PREPEND ${engine_dir}/)
 
 set(cargo ${CMAKE_COMMAND} -E env CARGO_TARGET_DIR=${QUORATE_CARGO_TARGET_DIR} ${CMAKE_CURRENT_LIST_DIR}/engine.sh ${CARGO_EXECUTABLE})
-set(engine_archive ${PROJECT_BINARY_DIR}/engine/libquorate_raft.a)
+set(engine_archive ${PROJECT_BINARY_DIR}/engine/libquorate_engine.a)
 add_custom_command(
   OUTPUT ${engine_archive}
   COMMAND ${cargo} library ${engine_archive}

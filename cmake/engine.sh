@@ -17,10 +17,10 @@ inputs() {
 }
 
 # Cargo goes by the times of files. What it keeps of the engine's own crate must not enter the cache under a new key.
-forget_crate() { "$cargo" clean --release --locked --quiet --package quorate-raft; }
+forget_crate() { "$cargo" clean --release --locked --quiet --package quorate-engine; }
 
 build_library() {
-  forget_crate && "$cargo" build --release --locked --quiet && cp "$CARGO_TARGET_DIR/release/libquorate_raft.a" "$1"
+  forget_crate && "$cargo" build --release --locked --quiet && cp "$CARGO_TARGET_DIR/release/libquorate_engine.a" "$1"
 }
 
 build_tests() {
@@ -32,7 +32,7 @@ build_tests() {
 key=$(inputs)
 if [[ $2 == library ]]; then
   folder=$(cached engine "library $key" build_library)
-  cp "$folder/libquorate_raft.a" "$3"
+  cp "$folder/libquorate_engine.a" "$3"
 else
   folder=$(cached engine "tests $key" build_tests)
   exec "$folder/tests"

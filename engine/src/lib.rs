@@ -2,13 +2,15 @@
 //!
 //! A thin layer with few decisions of its own: it moves bytes and structs, turns every panic into
 //! a fenced node, and refuses what the engine would do wrongly or silently (`guards`).
+//! `codecs` is separate from all that: a program can link only one Rust library.
 
 #![allow(clippy::missing_safety_doc)] // Every exported function is unsafe in the same, C, way.
 
 #[cfg(panic = "abort")]
-compile_error!("quorate-raft needs panic=unwind: a panic must fence one group, not the process");
+compile_error!("the engine needs panic=unwind: a panic must fence one group, not the process");
 
 mod abi;
+mod codecs;
 mod determinism;
 mod error;
 mod guards;

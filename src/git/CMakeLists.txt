@@ -41,6 +41,7 @@ quorate_module(git
     object/link_scanner.h
     object/object.h
     object/object_check.h
+    object/object_hasher.h
     object/object_id.h
     object/parsed_object.h
     object/small_blobs.h
@@ -52,7 +53,9 @@ quorate_module(git
     pack/bundle_header.h
     pack/chunk_table.h
     pack/commit_graph.h
+    pack/content_memory.h
     pack/delta.h
+    pack/delta_resolver.h
     pack/gzip_parts.h
     pack/multi_pack_file.h
     pack/name_table.h
@@ -61,6 +64,7 @@ quorate_module(git
     pack/pack_index.h
     pack/pack_indexing.h
     pack/pack_reader.h
+    pack/pack_scan.h
     pack/pack_stream_check.h
     pack/pack_writer.h
     pack/path_filter.h
@@ -111,6 +115,7 @@ quorate_module(git
     object/link_scanner.cc
     object/object.cc
     object/object_check.cc
+    object/object_hasher.cc
     object/object_id.cc
     object/parsed_object.cc
     object/small_blobs.cc
@@ -121,7 +126,9 @@ quorate_module(git
     pack/bundle_header.cc
     pack/chunk_table.cc
     pack/commit_graph.cc
+    pack/content_memory.cc
     pack/delta.cc
+    pack/delta_resolver.cc
     pack/gzip_parts.cc
     pack/multi_pack_file.cc
     pack/name_table.cc
@@ -130,6 +137,7 @@ quorate_module(git
     pack/pack_index.cc
     pack/pack_indexing.cc
     pack/pack_reader.cc
+    pack/pack_scan.cc
     pack/pack_stream_check.cc
     pack/pack_writer.cc
     pack/path_filter.cc
@@ -165,11 +173,13 @@ quorate_module(git
     object/lfs_pointer_test.cc
     object/link_scanner_test.cc
     object/object_check_test.cc
+    object/object_hasher_test.cc
     object/object_id_test.cc
     object/parsed_object_test.cc
     object/tree_diff_test.cc
     pack/bundle_header_test.cc
     pack/commit_graph_test.cc
+    pack/delta_resolver_test.cc
     pack/delta_test.cc
     pack/pack_end_test.cc
     pack/pack_indexing_test.cc
@@ -198,10 +208,10 @@ quorate_module(git
   TEST_DEPS env_testing git_testing
   DEPS base env
   EXTERNAL absl::flat_hash_map absl::inlined_vector
-  PRIVATE_EXTERNAL absl::strings OpenSSL::Crypto PkgConfig::libgit2 ${libdeflate_LINK_LIBRARIES} ${RE2_LIBRARY} ZLIB::ZLIB)
+  PRIVATE_EXTERNAL quorate_engine absl::flat_hash_set absl::strings OpenSSL::Crypto PkgConfig::libgit2 ${libdeflate_LINK_LIBRARIES} ${RE2_LIBRARY} ZLIB::ZLIB)
 
 quorate_testing(git
-  HEADERS testing/git_repo.h testing/no_children.h testing/object_map.h testing/pack_builder.h
+  HEADERS testing/checked_object.h testing/git_repo.h testing/no_children.h testing/object_map.h testing/pack_builder.h
   SOURCES testing/git_repo.cc testing/object_map.cc testing/pack_builder.cc
   DEPS env_testing)
 if(BUILD_TESTING)

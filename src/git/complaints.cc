@@ -19,8 +19,6 @@ bool Complains(std::string_view errors, Complaint complaint) {
       return has("fatal: Out of memory");
     case Complaint::kObjectTooLarge:
       return has("attempting to allocate") || has("exceeding the allowed");
-    case Complaint::kObjectRepeated:
-      return has("appears twice in the pack");
     case Complaint::kStoredObjectDamaged:
       return has(" (stored in ") && has(") is corrupt");
     case Complaint::kPackTooLarge:  // Quorate has the first wording for its own limit.

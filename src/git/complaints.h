@@ -14,7 +14,6 @@ enum class Complaint : std::uint8_t {
   kDiskIsFull,
   kOutOfMemory,
   kObjectTooLarge,  // For GIT_ALLOC_LIMIT.
-  kObjectRepeated,  // Within one pack.
   kStoredObjectDamaged,
   kPackTooLarge,     // The server of a push has refused its size.
   kPackNotUnpacked,  // The server of a push could not read it.

@@ -41,8 +41,12 @@ class LargePushTest : public ServerTest {
   }
 
   // Sends a large push without its last byte.
-  void SendUnfinished(RawClient& client, const std::string& text = Noise(1)) {
-    const git::SmallPush push = git::MakeSmallPush(git::ObjectFormat::kSha1, text);
+  void SendUnfinished(RawClient& client, const std::string& name = "file") {
+    git::PackBuilder builder;
+    const git::ObjectId tree = builder.Tree({{"100644", name, builder.Blob(Noise(1))}});
+    git::SmallPush push;
+    push.commit = builder.Commit({.tree = tree, .parents = {}});
+    push.pack = builder.Finish();
     const std::string body = PushBody({Creation(push, "first")}, "report-status", push.pack);
     client.Send(
         "POST /a/git-receive-pack HTTP/1.1\r\nHost: h\r\nConnection: close\r\n"
@@ -57,7 +61,7 @@ class LargePushTest : public ServerTest {
   // Sends a large push whose check does not end by itself, and waits until the check runs.
   void SendEndless(RawClient& client, const std::string& more = "") {
     world_.children.RunInPlace("cat >/dev/null; echo $$ >" + pid_file() + "; exec sleep 1000");
-    SendUnfinished(client, Noise(1) + std::string(16 << 20, 'x'));  // Only Git unpacks so much.
+    SendUnfinished(client, ".gitattributes");  // Git checks that file.
     client.Send(last_byte_ + more);
     ServeUntil([this] { return checker() != 0; });
     EXPECT_EQ(::kill(checker(), 0), 0);

@@ -64,14 +64,20 @@ quorate_module(objects
     internal/read/recent_objects.h
     internal/store/stray_objects.h
     internal/store/flush.h
-    internal/receive/index_in_process.h
+    internal/receive/buffered_sink.h
     internal/receive/index_pack.h
     internal/receive/install.h
+    internal/receive/pack_check.h
+    internal/receive/quarantine.h
     internal/receive/quarantined.h
     internal/receive/receiver.h
     internal/receive/repeated_objects.h
+    internal/receive/scratch_files.h
     internal/receive/side_packs.h
     internal/receive/small_check.h
+    internal/receive/special_files.h
+    internal/receive/stored_versions.h
+    internal/receive/thin_bases.h
     internal/files/unsynced_packs.h
     internal/receive/warning_lines.h
     internal/repack/family_indexes.h
@@ -87,6 +93,7 @@ quorate_module(objects
     internal/store/store_context.h
     internal/common/unsafe_options.h
     index_copy.h
+    indexing_budget.h
     inventory.h
     lfs_doubt.h
     lfs_pointers.h
@@ -159,14 +166,19 @@ quorate_module(objects
     internal/read/recent_objects.cc
     internal/store/stray_objects.cc
     internal/store/flush.cc
-    internal/receive/index_in_process.cc
     internal/receive/index_pack.cc
     internal/receive/install.cc
+    internal/receive/pack_check.cc
+    internal/receive/quarantine.cc
     internal/receive/quarantined.cc
     internal/receive/receiver.cc
     internal/receive/repeated_objects.cc
+    internal/receive/scratch_files.cc
     internal/receive/side_packs.cc
     internal/receive/small_check.cc
+    internal/receive/special_files.cc
+    internal/receive/stored_versions.cc
+    internal/receive/thin_bases.cc
     internal/files/unsynced_packs.cc
     internal/repack/family_indexes.cc
     internal/repack/graph_writer.cc
@@ -212,7 +224,8 @@ quorate_module(objects
     internal/read/ancestry_test.cc
     internal/read/object_reader_test.cc
     internal/read/packed_objects_test.cc
-    internal/receive/index_in_process_test.cc
+    internal/receive/index_like_git_test.cc
+    internal/receive/index_pack_test.cc
     internal/repack/family_indexes_test.cc
     internal/repack/graph_writer_test.cc
     internal/repack/repack_order_test.cc
@@ -234,7 +247,7 @@ quorate_module(objects
   TEST_DEPS env_testing objects_testing
   DEPS base env git
   EXTERNAL absl::flat_hash_map absl::flat_hash_set
-  PRIVATE_EXTERNAL absl::cleanup fmt::fmt)
+  PRIVATE_EXTERNAL absl::cleanup absl::strings fmt::fmt)
 
 quorate_testing(objects
   HEADERS testing/fake_packs.h testing/fetch_world.h testing/memory_source.h testing/object_store_fixture.h testing/odd_entries.h testing/read_object.h testing/store_life.h

@@ -1,5 +1,5 @@
-// The check in memory and that of `git index-pack` say the same of every object, whatever the
-// levels are.
+// The server and `git index-pack` say the same of every object, whatever the levels and the size of
+// the pack are.
 #include <gtest/gtest.h>
 
 #include <memory>
@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "base/testing/seeds.h"
-#include "objects/object_cache.h"
+#include "base/text.h"
 #include "objects/testing/object_store_fixture.h"
 
 namespace quorate::objects {
@@ -25,15 +25,13 @@ struct Verdict {
 
 class BothChecksTest : public ::testing::Test {
  protected:
-  BothChecksTest()
-      : in_memory_(Open("memory", 128 << 10, 0)),
-        in_process_(Open("process", 0, 1)),
-        by_git_(Open("git", 0, 0)) {
+  BothChecksTest() : in_memory_(Open("memory", 128 << 10)), on_disk_(Open("disk", 0)) {
     git::PackBuilder builder;
     blob_ = builder.Blob("x\n");
     tree_ = builder.Tree({{"100644", "f", blob_}});
     commit_ = builder.Commit({.tree = tree_, .parents = {}});
-    for (ObjectStore* store : {in_memory_.get(), in_process_.get(), by_git_.get()}) {
+    repo_.Output({"index-pack", "--stdin"}, builder.Finish());
+    for (ObjectStore* store : {in_memory_.get(), on_disk_.get()}) {
       auto pack = Receive(*store, {}, builder.Finish()).value();
       EXPECT_TRUE(pack->Persist());
       const PackRecord record = pack->record();
@@ -41,12 +39,9 @@ class BothChecksTest : public ::testing::Test {
     }
   }
 
-  std::unique_ptr<ObjectStore> Open(const std::string& name, std::size_t inline_bytes_max,
-                                    std::uint64_t indexings_max) {
+  std::unique_ptr<ObjectStore> Open(const std::string& name, std::size_t inline_bytes_max) {
     ObjectStoreOptions options;
     options.inline_bytes_max = inline_bytes_max;
-    options.cache = std::make_shared<ObjectCache>(1 << 20);
-    options.cache->indexings_max = indexings_max;
     return ObjectStore::Open(directory_.path() + "/" + name, git::ObjectFormat::kSha1, files_,
                              children_, random_, options)
         .value();
@@ -67,10 +62,25 @@ class BothChecksTest : public ::testing::Test {
             received ? receiver_->warnings() : received.error().message() + receiver_->warnings()};
   }
 
+  Verdict AskGit(const git::FsckRules& rules, const Sample& sample) {
+    git::PackBuilder builder;
+    builder.Add(sample.type, sample.content);
+    const git::GitOutcome outcome =
+        repo_.Run({"index-pack", "--stdin", git::FsckLevels::Of({}, rules).IndexPackOption()},
+                  builder.Finish());
+    Verdict verdict{.accepted = outcome.status == 0, .said = ""};
+    // Git 2.39 also prints some errors of a tag that it then accepts.
+    for (std::string_view rest = outcome.err; !rest.empty();) {
+      const std::string line(TakeLine(rest));
+      verdict.said += line.starts_with("warning: ") || !verdict.accepted ? line + "\n" : "";
+    }
+    return verdict;
+  }
+
   void ExpectAgreement(const git::FsckRules& rules, const Sample& sample) {
     const Verdict memory = Validate(*in_memory_, rules, sample);
-    const Verdict git = Validate(*by_git_, rules, sample);
-    EXPECT_EQ(Validate(*in_process_, rules, sample).said, git.said);
+    const Verdict git = AskGit(rules, sample);
+    EXPECT_EQ(Validate(*on_disk_, rules, sample).said, memory.said);
     EXPECT_EQ(memory.accepted, git.accepted)
         << testing::PrintToString(sample.content) << "\nin memory: " << memory.said
         << "\nby git: " << git.said;
@@ -94,8 +104,8 @@ class BothChecksTest : public ::testing::Test {
   env::PosixChildLauncher children_;
   SharedRandom random_;
   std::unique_ptr<ObjectStore> in_memory_;
-  std::unique_ptr<ObjectStore> in_process_;
-  std::unique_ptr<ObjectStore> by_git_;
+  std::unique_ptr<ObjectStore> on_disk_;
+  git::GitRepo repo_;
   std::unique_ptr<PackReceiver> receiver_;
   git::ObjectId blob_;
   git::ObjectId tree_;
@@ -158,7 +168,7 @@ TEST_F(BothChecksTest, LevelsAreObeyed) {
       "warning: object " +
       git::IdOf(git::ObjectFormat::kSha1, sample.type, sample.content).ToHex() +
       ": badTimezone: invalid author/committer line - bad time zone\n";
-  for (ObjectStore* store : {in_memory_.get(), in_process_.get(), by_git_.get()}) {
+  for (ObjectStore* store : {in_memory_.get(), on_disk_.get()}) {
     EXPECT_TRUE(Validate(*store, {}, sample).accepted);
     EXPECT_FALSE(Validate(*store, {.fsck_objects = true, .changes = {}}, sample).accepted);
     const Verdict warned =

@@ -5,7 +5,6 @@
 // store. Safe from any thread.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -14,6 +13,7 @@
 #include <vector>
 
 #include "git/object/object_id.h"
+#include "objects/indexing_budget.h"
 #include "objects/lru_map.h"
 #include "objects/stored_object.h"
 
@@ -43,14 +43,11 @@ struct ObjectCache {
   // ForkMemory, under a null address and a number that is derived from the origin.
   using IndexKey = std::pair<const void*, std::uint64_t>;
   LruMap<IndexKey, std::shared_ptr<const void>> indexes;
-  // Remembers the special files, such as .gitmodules, that Git has accepted (see IsApproved()). There is room for about
+  // Remembers the special files, such as .gitmodules, that Git has accepted (see Approvals). There is room for about
   // 9,000 files.
   LruMap<std::string, bool> approved_files{2 << 20};
 
-  // The most middle and large packs that the stores may index in process at once, with up to 64 MiB each. Further packs
-  // go to `git index-pack`, so no push waits. Set the value before any store receives packs.
-  std::uint64_t indexings_max = 4;
-  std::atomic<std::uint64_t> indexings{0};
+  IndexingBudget indexing;
 };
 
 }  // namespace quorate::objects

@@ -57,8 +57,9 @@ struct ObjectStoreOptions {
   std::size_t recent_packs_max = 300;  // A flush is due once this many small packs are in memory.
   std::uint64_t pack_bytes_max = 16ULL << 30;   // A larger pack is refused.
   std::uint64_t object_bytes_max = 4ULL << 30;  // A larger declared object is refused.
-  // A larger object is refused if Git must hold it in memory.
+  // A larger object is refused if its readers must hold it in memory.
   std::uint64_t allocation_bytes_max = 4ULL << 30;
+  std::uint64_t free_bytes_min = 0;  // The indexer's scratch files leave so much of the disk free.
   // These changes adjust the fsck levels by which pushes are validated.
   std::vector<git::FsckChange> fsck{};
   std::uint64_t indexed_objects_min = 500;  // A store with fewer objects gets no derived indexes.
@@ -68,8 +69,7 @@ struct ObjectStoreOptions {
 };
 
 // PackReceiver receives the pack of one push, piece by piece, checks it, and returns it as a QuarantinedPack. One
-// thread at a time may use it, and calls may block. Destroying it early kills its child process and leaves nothing
-// behind.
+// thread at a time may use it, and calls may block. Destroying it early leaves nothing behind.
 class PackReceiver {
  public:
   virtual ~PackReceiver() = default;
@@ -116,8 +116,7 @@ class PackReceiver {
   using OnObject =
       std::function<Status(const git::ObjectId& id, git::ObjectType type, std::uint64_t size)>;
   virtual Status ForEachObject(const OnObject& visit) = 0;
-  // Works like ForEachObject(), but visits the pack's LFS pointers. Reads only blobs that have the size of a pointer,
-  // and starts no process.
+  // Works like ForEachObject(), but visits the pack's LFS pointers.
   virtual Status ForEachLfsPointer(const OnLfsPointerBlob& visit) = 0;
 
   // Returns a Git object directory that has the objects of the pack, and perhaps no others. `record` is the pack's
@@ -186,8 +185,8 @@ class ObjectStore final : public PackInstaller {
   Result<GitHold> PrepareForGit();
 
   // Returns a receiver for one push. It validates objects by `rules` and ObjectStoreOptions::fsck, as FsckLevels::Of()
-  // combines them. Any thread may request a stop through `cancelled`. That kills the receiver's child process, and the
-  // running call and all later ones soon fail.
+  // combines them. Any thread may request a stop through `cancelled`. The running call
+  // and all later ones then fail soon.
   std::unique_ptr<PackReceiver> NewReceiver(std::stop_token cancelled = {},
                                             const git::FsckRules& rules = {});
 

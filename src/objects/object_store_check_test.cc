@@ -9,7 +9,6 @@
 #include <vector>
 
 #include "objects/accepted_pack.h"
-#include "objects/object_cache.h"
 #include "objects/object_store.h"
 #include "objects/testing/object_store_fixture.h"
 #include "objects/testing/odd_entries.h"
@@ -18,15 +17,8 @@
 namespace quorate::objects {
 namespace {
 
-// Which packs are taken, and what is said of the others. Git checks all but the small ones here.
-class PackCheckTest : public ObjectStoreFixture {
- protected:
-  PackCheckTest() {
-    options_.cache = std::make_shared<ObjectCache>(16 << 20);
-    options_.cache->indexings_max = 0;
-    Reopen();
-  }
-};
+// Which packs are taken, and what is said of the others.
+using PackCheckTest = ObjectStoreFixture;
 
 TEST_P(PackCheckTest, ThinPackIsCheckedAndInstalledAgainstTheStore) {
   std::string text;
@@ -60,7 +52,7 @@ TEST_P(PackCheckTest, LargeThinPackIsCompleted) {
   const git::ObjectId commit =
       builder.Commit({.tree = builder.Tree(items), .parents = {first.commit}});
   Install(builder.Finish());
-  EXPECT_EQ(Packs(), 2U);  // Git needed the first one on the disk.
+  EXPECT_EQ(Packs(), 1U);  // The first one is still in memory.
   ExpectSound({commit});
 }
 
@@ -279,7 +271,6 @@ TEST_P(PackCheckTest, LimitsAreRefusedEarlyAndClearly) {
   EXPECT_TRUE(NothingIsLeft());
 }
 
-// The tables of `git index-pack` for so many objects are larger than an object may be.
 TEST_P(PackCheckTest, TheLimitOfAnObjectDoesNotBoundTheirNumber) {
   constexpr std::size_t kObjectMax = 64 << 10;
   options_.object_bytes_max = kObjectMax;
@@ -325,9 +316,7 @@ TEST_P(PackCheckTest, APackIsTakenOnlyIfTheServerCanReadIt) {
   };
   for (const std::string& entry : entries(10)) {
     const std::string refusal = Refusal(with(entry));
-    EXPECT_TRUE(
-        refusal.starts_with("invalid_argument: the server cannot read object " + odd.ToHex()))
-        << refusal;
+    EXPECT_THAT(refusal, testing::MatchesRegex("invalid_argument: bad pack: .*its size.*"));
     const auto restore = NewReceiverOfAccepted(*store_);
     EXPECT_TRUE(restore->Write(with(entry)) && restore->Finish());
   }
@@ -341,7 +330,7 @@ TEST_P(PackCheckTest, APackIsTakenOnlyIfTheServerCanReadIt) {
   }
 }
 
-TEST_P(PackCheckTest, UnpackedTooLargeForMemoryGoesToGit) {
+TEST_P(PackCheckTest, UnpackedTooLargeForMemoryGoesToAQuarantine) {
   git::PackBuilder builder(GetParam());
   const git::ObjectId blob = builder.Blob(std::string(17 << 20, 'x'));
   const git::ObjectId commit =

@@ -23,6 +23,7 @@
 #include "git/object/object_check.h"
 #include "git/object/parsed_object.h"
 #include "git/rules/push_rules.h"
+#include "git/testing/checked_object.h"
 #include "git/testing/no_children.h"
 #include "hooks/push_event.h"
 #include "objects/fetch_answer.h"
@@ -97,7 +98,7 @@ class FuzzedPush {
     if (!id || ids_.size() == kObjectsMax) {
       return;
     }
-    const Result<git::CheckedObject> checked = git::CheckObject(*id, type, content, levels_);
+    const Result<git::CheckedObject> checked = git::CollectFindings(*id, type, content, levels_);
     const auto exists = [this](const git::Reference& reference) {
       return objects_.contains(reference.id) && objects_.at(reference.id).type == reference.type;
     };

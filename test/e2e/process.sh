@@ -39,7 +39,7 @@ if "${small[@]}" true 2>/dev/null; then
     under env "PATH=$work/bin:\$PATH" "${small[@]}" && start_node small "$work/data-small" && QUORATE=$real &&
     printf "#!/bin/sh\necho threads: \$(git config pack.threads) \$(git config grep.threads)\n" >script &&
     "$QUORATE" hook set pre-receive script --scope "*" --server "unix:$work/data-small/admin.sock" &&
-    git init --quiet large && head --bytes 4M /dev/urandom >large/file && git -C large add file && git -C large commit --quiet --message large &&
+    git init --quiet large && head --bytes 4M /dev/urandom >large/file && echo "* -text" >large/.gitattributes && git -C large add . && git -C large commit --quiet --message large &&
     git -C large push "$node_url/large.git" main 2>said && kill -TERM "$node_pid" && wait "$node_pid" &&
     grep "threads: 1 1" said && grep --line-regexp pack.threads=1 "$work/settings" &&
     grep --line-regexp "core.deltabasecachelimit=$((18 << 20))" "$work/settings"'

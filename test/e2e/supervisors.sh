@@ -31,7 +31,7 @@ descendants_of() {
   done
 }
 
-# begin_requests: a large push, a push with a script and a shallow clone. Returns when each waits for a child of the server.
+# begin_requests: a large push whose attributes Git checks, a push with a script and a shallow clone. Returns when each waits for a child of the server.
 begin_requests() {
   clients=()
   rm -rf "$work/held" copy && mkdir "$work/held" || return
@@ -59,7 +59,7 @@ systemctl_stop() {
 
 test_expect_success 'repositories and a script' '
   git init --quiet small && test_commit small file && git init --quiet large && head --bytes 5M /dev/urandom >large/file &&
-  git -C large add file && git -C large commit --quiet --message large && start_server && git -C small push --quiet "$url/small.git" main &&
+  echo "* -text" >large/.gitattributes && git -C large add . && git -C large commit --quiet --message large && start_server && git -C small push --quiet "$url/small.git" main &&
   printf "#!/bin/sh\nsh %s/gate script\n" "$work" >script && "$QUORATE" hook set pre-receive script --scope checked/ --server "unix:$data/admin.sock" && stop_server'
 
 test_expect_success 'systemctl stop lets running requests end' '

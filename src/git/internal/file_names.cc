@@ -113,6 +113,14 @@ bool AnyAfterBackslash(std::string_view name, Predicate is) {
 
 }  // namespace
 
+// HFS+ needs a dot first, perhaps after characters that it ignores. NTFS needs a dot first, a tilde,
+// or a backslash before one of those.
+bool IsPlainName(std::string_view name) {
+  return !name.empty() && name.front() != '.' &&
+         absl::ascii_isascii(static_cast<unsigned char>(name.front())) &&
+         std::ranges::none_of(name, [](char c) { return c == '~' || c == '\\' || c == '/'; });
+}
+
 bool IsDotGit(std::string_view name) {
   return IsHfsDotFile(name, "git") || IsNtfsDotGit(name) || AnyAfterBackslash(name, IsNtfsDotGit);
 }

@@ -10,6 +10,10 @@
 
 namespace quorate::git::internal {
 
+// Returns true for most names, and then all other functions of this file return false. A plain name
+// also has no slash, and does not begin with a dot.
+bool IsPlainName(std::string_view name);
+
 // Whether `name`, or a part of it after a backslash, is taken for .git.
 bool IsDotGit(std::string_view name);
 

@@ -7,6 +7,7 @@ namespace quorate::git::internal {
 namespace {
 
 constexpr std::size_t kWhatBytesMax = 200;
+constexpr std::size_t kWarningsMax = 1000;  // A tree can have a flaw in each entry.
 
 // The text may quote the object, and terminals show it.
 bool IsControl(char c) {
@@ -23,7 +24,9 @@ bool Flaws::Found(FsckId id, std::string_view what) {
   std::string text = std::string(id.text()) + ": " + std::string(what.substr(0, kWhatBytesMax));
   std::ranges::replace_if(text, IsControl, '?');
   if (level == FsckLevel::kWarn) {
-    warnings_.push_back(std::move(text));
+    if (warnings_.size() < kWarningsMax) {
+      warnings_.push_back(std::move(text));
+    }
     return false;
   }
   if (!error_) {

@@ -19,7 +19,7 @@ class Flaws {
   // Records a flaw unless its level is kIgnore. Returns whether it refuses the object.
   bool Found(FsckId id, std::string_view what);
 
-  // The flaws that do not refuse the object, as "<id>: <what>", in order.
+  // The first flaws that do not refuse the object, as "<id>: <what>", in order.
   const std::vector<std::string>& warnings() const { return warnings_; }
   // The first flaw that refuses the object. REQUIRES: Found() returned true.
   const Error& error() const { return *error_; }

@@ -1,7 +1,6 @@
 #include "git/internal/tree_check.h"
 
 #include <algorithm>
-#include <array>
 #include <cstdint>
 
 #include "git/internal/file_names.h"
@@ -9,83 +8,22 @@
 namespace quorate::git::internal {
 namespace {
 
-bool IsDirectory(const TreeEntry& entry) {
-  return (entry.mode & kTypeMask) == kDirectoryMode;
+bool HasUsualMode(const TreeEntry& entry) {
+  const std::uint32_t mode = entry.mode & 0xffff;
+  return mode == (kRegularMode | 0644) || mode == kDirectoryMode || mode == (kRegularMode | 0755) ||
+         mode == kLinkMode || mode == kSubmoduleMode;
 }
 
-// Entries are sorted by name, with a "/" after the name of a directory, and no name occurs twice.
-class OrderCheck {
- public:
-  void Next(const TreeEntry& entry) {
-    if (last_ != nullptr) {
-      Compare(*last_, entry);
-    }
-    last_ = &entry;
+// Returns the sort key after the first `at` bytes of a name.
+unsigned char KeyAfter(std::string_view name, bool is_directory, std::size_t at) {
+  if (at < name.size()) {
+    return static_cast<unsigned char>(name[at]);
   }
-  bool has_duplicates() const { return has_duplicates_; }
-  bool is_unsorted() const { return is_unsorted_; }
+  return is_directory ? '/' : '\0';
+}
 
- private:
-  void Compare(const TreeEntry& last, const TreeEntry& entry) {
-    const std::size_t common = std::min(last.name.size(), entry.name.size());
-    const int order = last.name.compare(0, common, entry.name, 0, common);
-    if (order != 0) {
-      is_unsorted_ |= order > 0;
-      return;
-    }
-    if (last.name.size() == entry.name.size()) {
-      has_duplicates_ = true;
-      return;
-    }
-    const unsigned char before = After(last, common);
-    const unsigned char after = After(entry, common);
-    if (before == '\0' && SortsBeforeSlash(after)) {
-      files_.push_back(last.name);
-    } else if (after == '/' && SortsBeforeSlash(before) && MeetsFile(entry.name)) {
-      has_duplicates_ = true;
-      return;
-    }
-    is_unsorted_ |= before >= after;
-  }
-
-  // A file and a directory of the same name are not always neighbours: "a", "a-b", "a/". So keep
-  // the files whose names a later directory can repeat, the longest last.
-  bool MeetsFile(std::string_view directory) {
-    while (!files_.empty()) {
-      const std::string_view file = files_.back();
-      if (directory.starts_with(file)) {
-        if (directory.size() == file.size()) {
-          files_.pop_back();
-          return true;
-        }
-        if (SortsBeforeSlash(static_cast<unsigned char>(directory[file.size()]))) {
-          return false;
-        }
-      }
-      files_.pop_back();
-    }
-    return false;
-  }
-
-  // The sort key after the first `at` bytes of the name.
-  static unsigned char After(const TreeEntry& entry, std::size_t at) {
-    if (at < entry.name.size()) {
-      return static_cast<unsigned char>(entry.name[at]);
-    }
-    return IsDirectory(entry) ? '/' : '\0';
-  }
-  static bool SortsBeforeSlash(unsigned char c) { return c > '\0' && c < '/'; }
-
-  const TreeEntry* last_ = nullptr;
-  std::vector<std::string_view> files_;
-  bool has_duplicates_ = false;
-  bool is_unsorted_ = false;
-};
-
-bool HasUsualMode(const TreeEntry& entry) {
-  constexpr std::array<std::uint32_t, 5> kUsual = {kRegularMode | 0755, kRegularMode | 0644,
-                                                   kLinkMode, kDirectoryMode, kSubmoduleMode};
-  return std::ranges::contains(kUsual, entry.mode & 0xffff);
+bool SortsBeforeSlash(unsigned char c) {
+  return c > '\0' && c < '/';
 }
 
 // Files with settings must not be links, because Git would read the target of the link.
@@ -112,30 +50,80 @@ bool IsLinkRefused(const TreeEntry& entry, Flaws& flaws) {
 
 }  // namespace
 
-bool IsTreeRefused(const std::vector<TreeEntry>& entries, Flaws& flaws) {
-  OrderCheck order;
-  bool refused = false;
-  for (const TreeEntry& entry : entries) {
-    refused |= IsLinkRefused(entry, flaws);
-    order.Next(entry);
+void TreeCheck::CheckPlace(const TreeEntry& entry) {
+  has_null_id_ |= entry.id.IsZero();
+  has_padded_mode_ |= entry.zero_padded;
+  has_bad_mode_ |= !HasUsualMode(entry);
+  const bool is_directory = (entry.mode & kTypeMask) == kDirectoryMode;
+  if (!last_name_.empty()) {
+    CheckOrder(entry.name, is_directory);
   }
-  const auto check = [&](bool has, FsckId id, std::string_view what) {
-    refused |= has && flaws.Found(id, what);
+  last_name_ = entry.name;
+  last_is_directory_ = is_directory;
+}
+
+void TreeCheck::CheckName(const TreeEntry& entry) {
+  is_refused_ |= IsLinkRefused(entry, flaws_);
+  has_slash_ |= entry.name.contains('/');
+  has_dot_ |= entry.name == ".";
+  has_dot_dot_ |= entry.name == "..";
+  has_dot_git_ |= IsDotGit(entry.name);
+}
+
+// Entries are sorted by name, with a "/" after the name of a directory, and no name occurs twice.
+void TreeCheck::CheckOrder(std::string_view name, bool is_directory) {
+  const std::size_t common = std::min(last_name_.size(), name.size());
+  const int order = last_name_.compare(0, common, name, 0, common);
+  if (order != 0) {
+    is_unsorted_ |= order > 0;
+    return;
+  }
+  if (last_name_.size() == name.size()) {
+    has_duplicates_ = true;
+    return;
+  }
+  const unsigned char before = KeyAfter(last_name_, last_is_directory_, common);
+  const unsigned char after = KeyAfter(name, is_directory, common);
+  if (before == '\0' && SortsBeforeSlash(after)) {
+    files_.push_back(last_name_);
+  } else if (after == '/' && SortsBeforeSlash(before) && MeetsFile(name)) {
+    has_duplicates_ = true;
+    return;
+  }
+  is_unsorted_ |= before >= after;
+}
+
+bool TreeCheck::MeetsFile(std::string_view directory) {
+  while (!files_.empty()) {
+    const std::string_view file = files_.back();
+    if (directory.starts_with(file)) {
+      if (directory.size() == file.size()) {
+        files_.pop_back();
+        return true;
+      }
+      if (SortsBeforeSlash(static_cast<unsigned char>(directory[file.size()]))) {
+        return false;
+      }
+    }
+    files_.pop_back();
+  }
+  return false;
+}
+
+bool TreeCheck::IsRefused() {
+  const auto check = [this](bool has, FsckId id, std::string_view what) {
+    is_refused_ |= has && flaws_.Found(id, what);
   };
-  const auto any = [&entries](auto is) { return std::ranges::any_of(entries, is); };
-  check(any([](const TreeEntry& e) { return e.id.IsZero(); }), "nullSha1",
-        "contains entries pointing to null sha1");
-  check(any([](const TreeEntry& e) { return e.name.contains('/'); }), "fullPathname",
-        "contains full pathnames");
-  check(any([](const TreeEntry& e) { return e.name == "."; }), "hasDot", "contains '.'");
-  check(any([](const TreeEntry& e) { return e.name == ".."; }), "hasDotdot", "contains '..'");
-  check(any([](const TreeEntry& e) { return IsDotGit(e.name); }), "hasDotgit", "contains '.git'");
-  check(any([](const TreeEntry& e) { return e.zero_padded; }), "zeroPaddedFilemode",
-        "contains zero-padded file modes");
-  check(!std::ranges::all_of(entries, HasUsualMode), "badFilemode", "contains bad file modes");
-  check(order.has_duplicates(), "duplicateEntries", "contains duplicate file entries");
-  check(order.is_unsorted(), "treeNotSorted", "not properly sorted");
-  return refused;
+  check(has_null_id_, "nullSha1", "contains entries pointing to null sha1");
+  check(has_slash_, "fullPathname", "contains full pathnames");
+  check(has_dot_, "hasDot", "contains '.'");
+  check(has_dot_dot_, "hasDotdot", "contains '..'");
+  check(has_dot_git_, "hasDotgit", "contains '.git'");
+  check(has_padded_mode_, "zeroPaddedFilemode", "contains zero-padded file modes");
+  check(has_bad_mode_, "badFilemode", "contains bad file modes");
+  check(has_duplicates_, "duplicateEntries", "contains duplicate file entries");
+  check(is_unsorted_, "treeNotSorted", "not properly sorted");
+  return is_refused_;
 }
 
 }  // namespace quorate::git::internal

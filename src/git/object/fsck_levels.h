@@ -1,8 +1,8 @@
 // FsckLevels decides which flaws of an object refuse a push, which only give a warning, and which
 // are ignored.
 //
-// One table, keyed by the message ids of git-fsck(1), decides for both checks of a pack: the one in
-// memory (CheckObject) and the one of `git index-pack --strict`. A test compares its ids with those
+// One table, keyed by the message ids of git-fsck(1), decides for both checks of a pack:
+// CheckObject(), and `git index-pack --strict` for special files. A test compares its ids with those
 // of the installed Git.
 //
 // A value type; pure.

@@ -1,28 +1,10 @@
 #include "git/object/object.h"
 
-#include <git2.h>
+#include <array>
 
-#include "base/digest.h"
-#include "git/object/libgit2.h"
+#include "git/object/object_hasher.h"
 
 namespace quorate::git {
-namespace {
-
-// Both enumerations use the numbers that packs have.
-static_assert(GIT_OBJECT_COMMIT == 1 && GIT_OBJECT_TREE == 2 && GIT_OBJECT_BLOB == 3 &&
-              GIT_OBJECT_TAG == 4);
-
-Result<ObjectId> HashSha1(ObjectType type, std::string_view content) {
-  StartLibgit2();
-  git_oid oid;
-  if (git_odb_hash(&oid, content.data(), content.size(), static_cast<git_object_t>(type)) != 0) {
-    return Error(Code::kInvalidArgument, "cannot hash an object: " + Libgit2Message());
-  }
-  return *ObjectId::FromRaw(ObjectFormat::kSha1,
-                            {reinterpret_cast<const char*>(oid.id), sizeof(oid.id)});
-}
-
-}  // namespace
 
 std::string_view TypeName(ObjectType type) {
   switch (type) {
@@ -57,13 +39,18 @@ std::string ObjectHeader(ObjectType type, std::uint64_t size) {
 }
 
 Result<ObjectId> HashObject(ObjectFormat format, ObjectType type, std::string_view content) {
-  if (format == ObjectFormat::kSha1) {
-    return HashSha1(type, content);
-  }
-  Sha256Hasher hasher;
+  ObjectHasher hasher(format);
   hasher.Update(ObjectHeader(type, content.size()));
   hasher.Update(content);
-  return *ObjectId::FromRaw(format, hasher.Finish().view());
+  return hasher.Finish();
+}
+
+const ObjectId& EmptyObject(ObjectFormat format, ObjectType type) {
+  static const std::array ids = {*HashObject(ObjectFormat::kSha1, ObjectType::kTree, ""),
+                                 *HashObject(ObjectFormat::kSha1, ObjectType::kBlob, ""),
+                                 *HashObject(ObjectFormat::kSha256, ObjectType::kTree, ""),
+                                 *HashObject(ObjectFormat::kSha256, ObjectType::kBlob, "")};
+  return ids[(format == ObjectFormat::kSha1 ? 0U : 2U) + (type == ObjectType::kTree ? 0U : 1U)];
 }
 
 }  // namespace quorate::git

@@ -28,4 +28,7 @@ std::string ObjectHeader(ObjectType type, std::uint64_t size);
 // kInvalidArgument: the content is a known kind of collision attack on SHA-1.
 Result<ObjectId> HashObject(ObjectFormat format, ObjectType type, std::string_view content);
 
+// Returns the id of the empty tree or blob.
+const ObjectId& EmptyObject(ObjectFormat format, ObjectType type);
+
 }  // namespace quorate::git

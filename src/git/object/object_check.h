@@ -5,9 +5,9 @@
 // caller lets Git check them.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/result.h"
 #include "git/object/fsck_levels.h"
@@ -28,19 +28,23 @@ struct SpecialFile {
   friend auto operator<=>(const SpecialFile&, const SpecialFile&) = default;
 };
 
-struct CheckedObject {
-  // Direct references in the object's order, repeated as often as they occur. Submodules do not
-  // count.
-  std::vector<Reference> references;
-  // Entries of a tree that a file system may take for .gitmodules or .gitattributes.
-  std::vector<SpecialFile> special_files;
-  // Flaws that do not refuse the object, as "object <hex>: <id>: <what>".
-  std::vector<std::string> warnings;
+// ObjectFindings receives what CheckObject() finds, also in an object that it refuses afterwards.
+struct ObjectFindings {
+  // Gets the direct references in the object's order, as often as they occur. Submodules do not count.
+  std::function<void(const Reference&)> on_reference;
+  // Gets the entries of a tree that a file system may take for .gitmodules or .gitattributes.
+  std::function<void(const SpecialFile&)> on_special_file;
+  // Gets the flaws that do not refuse the object, as "object <hex>: <id>: <what>".
+  std::function<void(const std::string&)> on_warning;
 };
 
-// kInvalidArgument: Git cannot read the object, or `levels` refuse it. The message is Git's own:
-// "object <hex>: <id>: <what>".
-Result<CheckedObject> CheckObject(const ObjectId& id, ObjectType type, std::string_view content,
-                                  const FsckLevels& levels);
+// Fails with kInvalidArgument if Git cannot read the object, or `levels` refuse it. The message is
+// Git's own: "object <hex>: <id>: <what>".
+//
+// `former` may be another version of a tree, whose references the caller has checked. The entries
+// that both versions have are then left out of the references. They are still validated.
+Status CheckObject(const ObjectId& id, ObjectType type, std::string_view content,
+                   const FsckLevels& levels, const ObjectFindings& findings,
+                   std::string_view former = {});
 
 }  // namespace quorate::git

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "git/testing/checked_object.h"
 #include "git/testing/git_repo.h"
 #include "git/testing/pack_builder.h"
 
@@ -49,7 +50,7 @@ class ObjectCheckTest : public ::testing::TestWithParam<ObjectFormat> {
       SCOPED_TRACE(testing::PrintToString(item.content));
       const ObjectId id = repo_.WriteLiterally(item.type, item.content);
       const Result<CheckedObject> checked =
-          CheckObject(id, item.type, item.content, FsckLevels(true));
+          CollectFindings(id, item.type, item.content, FsckLevels(true));
       EXPECT_EQ(checked.has_value(), item.msgid.empty());
       const GitOutcome validated =
           repo_.Run({"fsck", "--strict", "--no-dangling", "--no-progress"});
@@ -204,7 +205,7 @@ TEST(ObjectReferencesTest, AreDirectOnesInOrderWithoutSubmodules) {
   const auto references = [](ObjectType type, const std::string& content) {
     std::string all;
     const ObjectId id = IdOf(kSha1, type, content);
-    const CheckedObject checked = CheckObject(id, type, content, FsckLevels()).value();
+    const CheckedObject checked = CollectFindings(id, type, content, FsckLevels()).value();
     for (const Reference& reference : checked.references) {
       all += std::string(TypeName(reference.type)) + " " + reference.id.ToHex().substr(0, 4) + "\n";
     }
@@ -224,12 +225,40 @@ TEST(ObjectReferencesTest, AreDirectOnesInOrderWithoutSubmodules) {
             "blob " + blob.ToHex().substr(0, 4) + "\n");
 }
 
+TEST(ObjectReferencesTest, AFormerVersionOfATreeHidesOnlyItsUnchangedReferences) {
+  const auto id = [](const char* content) { return IdOf(kSha1, ObjectType::kBlob, content); };
+  const std::string former = TreeContent({{"100644", "gone", id("1")},
+                                          {"100644", "kept", id("2")},
+                                          {"100644", "new", id("3")},
+                                          {"160000", "once a submodule", id("4")},
+                                          {"100644", "the end", id("5")}});
+  std::vector<TreeItem> items = {{"100644", ".gitmodules", id("6")},
+                                 {"100755", "kept", id("2")},
+                                 {"100644", "new", id("7")},
+                                 {"100644", "once a submodule", id("4")},
+                                 {"100644", "the end", id("5")}};
+  const auto check = [&](const std::string& base) {
+    return CollectFindings(id(""), ObjectType::kTree, TreeContent(items), FsckLevels(), base);
+  };
+
+  std::vector<ObjectId> found;
+  const CheckedObject checked = check(former).value();
+  found.reserve(checked.references.size());
+  for (const Reference& reference : checked.references) {
+    found.push_back(reference.id);
+  }
+  EXPECT_EQ(found, (std::vector{id("6"), id("7"), id("4")}));
+  EXPECT_EQ(check(TreeContent(items))->special_files.size(), 1U);
+  items[0].name = ".git";
+  EXPECT_FALSE(check(TreeContent(items)));
+}
+
 TEST(ObjectReferencesTest, FilesWithAMeaningToGitAreNamed) {
   const ObjectId blob = IdOf(kSha1, ObjectType::kBlob, "x");
   const auto special = [&blob](const char* mode, const char* name) {
     const std::string content = TreeContent({{mode, name, blob}});
-    return CheckObject(IdOf(kSha1, ObjectType::kTree, content), ObjectType::kTree, content,
-                       FsckLevels())
+    return CollectFindings(IdOf(kSha1, ObjectType::kTree, content), ObjectType::kTree, content,
+                           FsckLevels())
         .value();
   };
   for (const char* name :

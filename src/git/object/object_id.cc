@@ -32,15 +32,6 @@ ObjectId ObjectId::Zero(ObjectFormat format) {
   return id;
 }
 
-std::optional<ObjectId> ObjectId::FromRaw(ObjectFormat format, std::string_view raw) {
-  if (raw.size() != RawSize(format)) {
-    return std::nullopt;
-  }
-  ObjectId id = Zero(format);
-  std::ranges::copy(raw, id.bytes_.begin());
-  return id;
-}
-
 std::optional<ObjectId> ObjectId::FromHex(ObjectFormat format, std::string_view hex) {
   if (hex.size() != HexSize(format)) {
     return std::nullopt;
@@ -50,10 +41,6 @@ std::optional<ObjectId> ObjectId::FromHex(ObjectFormat format, std::string_view 
     return std::nullopt;
   }
   return FromRaw(format, *raw);
-}
-
-bool ObjectId::IsZero() const {
-  return std::ranges::all_of(bytes_, [](std::uint8_t byte) { return byte == 0; });
 }
 
 std::string ObjectId::ToHex() const {

@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,12 +32,20 @@ class ObjectId {
 
   static ObjectId Zero(ObjectFormat format);
   // Returns nullopt unless `raw` has exactly the format's size.
-  static std::optional<ObjectId> FromRaw(ObjectFormat format, std::string_view raw);
+  static std::optional<ObjectId> FromRaw(ObjectFormat format, std::string_view raw) {
+    if (raw.size() != RawSize(format)) {
+      return std::nullopt;
+    }
+    ObjectId id;
+    id.format_ = format;
+    std::memcpy(id.bytes_.data(), raw.data(), raw.size());
+    return id;
+  }
   // Returns nullopt unless `hex` has exactly the format's number of hexadecimal digits.
   static std::optional<ObjectId> FromHex(ObjectFormat format, std::string_view hex);
 
   ObjectFormat format() const { return format_; }
-  bool IsZero() const;
+  bool IsZero() const { return bytes_ == decltype(bytes_){}; }
   std::string_view raw() const {
     return {reinterpret_cast<const char*>(bytes_.data()), RawSize(format_)};
   }

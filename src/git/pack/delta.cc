@@ -16,13 +16,19 @@ Error Bad(std::string_view what) {
 }
 
 // Seven bits a byte, lowest first.
-std::optional<std::uint64_t> TakeSize(std::string_view& rest) {
+std::optional<std::uint64_t> TakeSize(std::string_view& rest, Padding padding) {
+  constexpr int kShiftMax = 56;
   std::uint64_t size = 0;
-  for (int shift = 0; shift < 63 && !rest.empty(); shift += 7) {
+  for (int shift = 0; !rest.empty(); shift = std::min(shift, kShiftMax) + 7) {
     const auto byte = static_cast<std::uint8_t>(rest.front());
     rest.remove_prefix(1);
-    size |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
-    if ((byte & 0x80) == 0) {
+    if (shift <= kShiftMax) {
+      size |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
+    } else if (padding == Padding::kRefused || (byte & 0x7f) != 0) {
+      break;
+    }
+    // For Git, the end of the delta also ends a number.
+    if ((byte & 0x80) == 0 || (rest.empty() && padding == Padding::kAccepted)) {
       return size;
     }
   }
@@ -56,6 +62,38 @@ std::optional<Copy> TakeCopy(std::uint8_t opcode, std::string_view& rest) {
     copy.size = 0x10000;
   }
   return copy;
+}
+
+// Calls `take` with each piece of the target. `take` returns a Status.
+Status ForEachPiece(std::string_view base, const Delta& delta, const auto& take) {
+  if (delta.base_size != base.size()) {
+    return Bad("it is for a base of another size");
+  }
+  std::uint64_t missing = delta.target_size;
+  for (std::string_view rest = delta.instructions; !rest.empty();) {
+    const auto opcode = static_cast<std::uint8_t>(rest.front());
+    rest.remove_prefix(1);
+    std::string_view piece;
+    if ((opcode & 0x80) != 0) {
+      const std::optional<Copy> copy = TakeCopy(opcode, rest);
+      if (!copy || copy->offset > base.size() || copy->size > base.size() - copy->offset) {
+        return Bad("it copies from outside its base");
+      }
+      piece = base.substr(copy->offset, copy->size);
+    } else {
+      if (opcode == 0 || opcode > rest.size()) {
+        return Bad(opcode == 0 ? "it has a reserved instruction" : "it is cut off");
+      }
+      piece = rest.substr(0, opcode);
+      rest.remove_prefix(opcode);
+    }
+    if (piece.size() > missing) {
+      return Bad("its result is larger than declared");
+    }
+    missing -= piece.size();
+    QUORATE_TRY(take(piece));
+  }
+  return missing == 0 ? Ok() : Status(Bad("its result is smaller than declared"));
 }
 
 // Appends the instructions of a delta.
@@ -165,8 +203,7 @@ std::size_t CommonSuffix(std::string_view a, std::string_view b) {
 }  // namespace
 
 Result<std::uint64_t> DeltaTargetSize(std::string_view delta) {
-  const std::optional<std::uint64_t> size = TakeSize(delta) ? TakeSize(delta) : std::nullopt;
-  return size ? Result<std::uint64_t>(*size) : Bad("its sizes are cut off");
+  return QUORATE_TRY(ParseDelta(delta)).target_size;
 }
 
 // Most changes are small, so only the bytes between the common beginning and end are indexed.
@@ -198,47 +235,36 @@ std::optional<std::string> ComputeDelta(std::string_view base, std::string_view 
   return delta.size() <= size_max ? std::optional(delta.Finish()) : std::nullopt;
 }
 
-Result<std::string> ApplyDelta(std::string_view base, std::string_view delta,
-                               std::size_t size_max) {
-  const std::optional<std::uint64_t> base_size = TakeSize(delta);
-  const std::optional<std::uint64_t> target_size = TakeSize(delta);
+Result<Delta> ParseDelta(std::string_view delta, Padding padding) {
+  const std::optional<std::uint64_t> base_size = TakeSize(delta, padding);
+  const std::optional<std::uint64_t> target_size = TakeSize(delta, padding);
   if (!base_size || !target_size) {
     return Bad("its sizes are cut off");
   }
-  if (*base_size != base.size()) {
-    return Bad("it is for a base of another size");
-  }
-  if (*target_size > size_max) {
+  return Delta{.base_size = *base_size, .target_size = *target_size, .instructions = delta};
+}
+
+Status ApplyDelta(std::string_view base, const Delta& delta, const ByteSink& sink) {
+  return ForEachPiece(base, delta, sink);
+}
+
+Result<std::string> ApplyDelta(std::string_view base, const Delta& delta) {
+  std::string target;
+  target.reserve(delta.base_size == base.size() ? delta.target_size : 0);
+  QUORATE_TRY(ForEachPiece(base, delta, [&target](std::string_view piece) {
+    target += piece;
+    return Ok();
+  }));
+  return target;
+}
+
+Result<std::string> ApplyDelta(std::string_view base, std::string_view delta,
+                               std::size_t size_max) {
+  const Delta parsed = QUORATE_TRY(ParseDelta(delta));
+  if (parsed.base_size == base.size() && parsed.target_size > size_max) {
     return Error(Code::kResourceExhausted, "a delta's result is too large");
   }
-  std::string target;
-  target.reserve(*target_size);
-  while (!delta.empty()) {
-    const auto opcode = static_cast<std::uint8_t>(delta.front());
-    delta.remove_prefix(1);
-    std::string_view piece;
-    if ((opcode & 0x80) != 0) {
-      const std::optional<Copy> copy = TakeCopy(opcode, delta);
-      if (!copy || copy->offset > base.size() || copy->size > base.size() - copy->offset) {
-        return Bad("it copies from outside its base");
-      }
-      piece = base.substr(copy->offset, copy->size);
-    } else {
-      if (opcode == 0 || opcode > delta.size()) {
-        return Bad(opcode == 0 ? "it has a reserved instruction" : "it is cut off");
-      }
-      piece = delta.substr(0, opcode);
-      delta.remove_prefix(opcode);
-    }
-    if (piece.size() > *target_size - target.size()) {
-      return Bad("its result is larger than declared");
-    }
-    target += piece;
-  }
-  if (target.size() != *target_size) {
-    return Bad("its result is smaller than declared");
-  }
-  return target;
+  return ApplyDelta(base, parsed);
 }
 
 }  // namespace quorate::git

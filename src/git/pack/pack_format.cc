@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/bytes.h"
 #include "base/check.h"
 
 namespace quorate::git {
@@ -30,15 +31,16 @@ Result<std::uint8_t> TakeByte(std::string_view& rest) {
 }
 
 // The size is in the low 4 bits of the first byte, and in 7 of each that follows.
-Result<std::uint64_t> TakeEntrySize(std::uint8_t byte, std::string_view& rest) {
+Result<std::uint64_t> TakeEntrySize(std::uint8_t byte, std::string_view& rest, Padding padding) {
   constexpr int kShiftMax = 53;  // 60 bits: more than any file has.
   std::uint64_t size = byte & 0x0fU;
   for (int shift = 4; (byte & 0x80) != 0; shift += 7) {
-    if (shift > kShiftMax) {
+    byte = QUORATE_TRY(TakeByte(rest));
+    if (shift <= kShiftMax) {
+      size |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
+    } else if (padding == Padding::kRefused || (byte & 0x7f) != 0) {
       return Error(Code::kInvalidArgument, "its size is not a number");
     }
-    byte = QUORATE_TRY(TakeByte(rest));
-    size |= static_cast<std::uint64_t>(byte & 0x7f) << shift;
   }
   return size;
 }
@@ -57,6 +59,23 @@ Result<std::uint64_t> TakeBaseOffset(std::uint64_t entry_offset, std::string_vie
 }
 
 }  // namespace
+
+Error BadPack(std::string_view what) {
+  return {Code::kInvalidArgument, "bad pack: " + std::string(what)};
+}
+
+Result<PackHeader> ParsePackHeader(std::string_view bytes) {
+  if (bytes.size() < kPackHeaderSize || !bytes.starts_with(kPackSignature)) {
+    return BadPack("it does not begin as a pack does");
+  }
+  PackHeader header;
+  header.version = ReadBigEndian32(bytes.substr(4));
+  header.objects = ReadBigEndian32(bytes.substr(8));
+  if (header.version != 2 && header.version != 3) {
+    return BadPack("version " + std::to_string(header.version) + " is unknown");
+  }
+  return header;
+}
 
 std::string PackChecksum(ObjectFormat format, std::string_view bytes) {
   PackHasher hasher(format);
@@ -90,13 +109,18 @@ bool HashesTo(const ObjectId& id, ObjectType type, std::string_view content) {
 }
 
 Result<PackEntry> ParsePackEntry(ObjectFormat format, std::string_view body, std::uint64_t offset) {
-  std::string_view rest = body.substr(std::min<std::uint64_t>(offset, body.size()));
+  const std::string_view bytes = body.substr(std::min<std::uint64_t>(offset, body.size()));
+  return ParsePackEntry(format, PackEntryBytes{bytes, offset}, Padding::kRefused);
+}
+
+Result<PackEntry> ParsePackEntry(ObjectFormat format, PackEntryBytes part, Padding padding) {
+  std::string_view rest = part.bytes;
   const std::uint8_t first = QUORATE_TRY(TakeByte(rest));
   const int kind = (first >> 4) & 7;
   PackEntry entry;
-  entry.size = QUORATE_TRY(TakeEntrySize(first, rest));
+  entry.size = QUORATE_TRY(TakeEntrySize(first, rest, padding));
   if (kind == kOffsetDelta) {
-    entry.base_at = QUORATE_TRY(TakeBaseOffset(offset, rest));
+    entry.base_at = QUORATE_TRY(TakeBaseOffset(part.offset, rest));
   } else if (kind == kReferenceDelta) {
     entry.base_id = ObjectId::FromRaw(format, rest.substr(0, RawSize(format)));
     if (!entry.base_id) {
@@ -108,7 +132,7 @@ Result<PackEntry> ParsePackEntry(ObjectFormat format, std::string_view body, std
   } else {
     return Error(Code::kInvalidArgument, "unknown type " + std::to_string(kind));
   }
-  entry.stream_at = body.size() - rest.size();
+  entry.stream_at = part.offset + part.bytes.size() - rest.size();
   return entry;
 }
 

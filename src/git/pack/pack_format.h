@@ -19,6 +19,21 @@ namespace quorate::git {
 constexpr std::string_view kPackSignature = "PACK";
 constexpr std::size_t kPackHeaderSize = 12;
 
+// Returns a kInvalidArgument that begins with "bad pack: ".
+Error BadPack(std::string_view what);
+
+struct PackHeader {
+  std::uint32_t version = 2;
+  std::uint32_t objects = 0;
+};
+
+// Parses the first 12 bytes. kInvalidArgument: this is not a pack, or Git writes no such version.
+Result<PackHeader> ParsePackHeader(std::string_view bytes);
+
+// `git index-pack` accepts sizes that needless zeros make longer than nine bytes. Git never writes
+// them, and the server's readers refuse them, but an archive may have such a pack.
+enum class Padding : std::uint8_t { kRefused, kAccepted };
+
 // Smaller kinds of entries are the values of ObjectType.
 constexpr int kOffsetDelta = 6;
 constexpr int kReferenceDelta = 7;
@@ -54,6 +69,13 @@ struct PackEntry {
 };
 // `body` is a pack without its checksum. kInvalidArgument: the entry is malformed or cut off.
 Result<PackEntry> ParsePackEntry(ObjectFormat format, std::string_view body, std::uint64_t offset);
+
+// PackEntryBytes is the part of a pack that begins with an entry.
+struct PackEntryBytes {
+  std::string_view bytes;
+  std::uint64_t offset = 0;
+};
+Result<PackEntry> ParsePackEntry(ObjectFormat format, PackEntryBytes part, Padding padding);
 
 // Checks a pack or its index against the checksum at its end, piece by piece.
 class TrailerCheck {

@@ -1,17 +1,14 @@
-// Writes the index of a pack (version 2), and completes a thin pack, as `git index-pack --fix-thin` does.
-//
-// Pure.
+// WritePackIndex() writes the index of a pack (version 2). Pure.
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <optional>
+#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 #include "git/object/object_id.h"
-#include "git/pack/pack_reader.h"
 
 namespace quorate::git {
 
@@ -21,19 +18,12 @@ struct PackIndexEntry {
 };
 using PackIndexEntries = std::map<ObjectId, PackIndexEntry>;
 
-// `checksum` is that of the pack, raw.
+using PackIndexRow = std::pair<ObjectId, PackIndexEntry>;
+
+// `checksum` is the raw checksum of the pack. REQUIRES: `rows` are sorted by id.
+std::string WritePackIndex(ObjectFormat format, std::span<const PackIndexRow> rows,
+                           std::string_view checksum);
 std::string WritePackIndex(ObjectFormat format, const PackIndexEntries& entries,
                            std::string_view checksum);
-
-struct CompletedPack {
-  std::string pack;
-  std::string index;
-};
-
-// Appends `bases` to `pack`, whose entries keep their bytes. `objects` are what ReadPack() returned for it, and `bases`
-// what it found outside. Frees the contents early. Returns nothing if the result would have an object twice.
-std::optional<CompletedPack> CompletePack(ObjectFormat format, std::string_view pack,
-                                          std::vector<UnpackedObject> objects,
-                                          std::vector<UnpackedObject> bases);
 
 }  // namespace quorate::git

@@ -1,13 +1,12 @@
-// Unpacks a small pack in memory. Checks every entry, resolves every delta and hashes every object.
+// ReadPack() runs both passes of the indexer on a small pack, and returns all its objects in memory.
 //
 // Pure, except for the caller's look-up of delta bases. The limits bound the memory, whatever the
-// pack declares, and nothing recurses. docs/formats/objects.md.
+// pack declares. See docs/formats/objects.md.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,28 +14,14 @@
 #include "base/result.h"
 #include "git/object/object.h"
 #include "git/object/object_id.h"
+#include "git/pack/pack_scan.h"
 
 namespace quorate::git {
 
-struct PackHeader {
-  std::uint32_t version = 2;
-  std::uint32_t objects = 0;
-};
-
-// Parses the first 12 bytes. kInvalidArgument: this is not a pack, or Git writes no such version.
-Result<PackHeader> ParsePackHeader(std::string_view bytes);
-
 struct PackReadLimits {
   std::uint32_t objects_max = 100;
-  std::size_t memory_bytes_max = 16 << 20;  // Of all objects, deltas and bases together.
-};
-
-// How a pack stores one of its objects: a zlib stream.
-struct StoredEntry {
-  std::size_t offset = 0;          // Of the stream, in the pack.
-  std::size_t length = 0;          // Of the stream.
-  std::uint64_t size = 0;          // Of what it inflates to: the content, or
-  std::optional<ObjectId> base{};  // a delta, which applies to this object.
+  std::size_t memory_bytes_max =
+      16 << 20;  // The limit of all objects together, and of each delta or base.
 };
 
 struct UnpackedObject {
@@ -54,9 +39,10 @@ using FindBase = std::function<Result<Object>(const ObjectId& id, std::size_t si
 //   kInvalidArgument     the pack is damaged or malformed, has bytes after its end, or a delta has
 //                        no base;
 //   kResourceExhausted   the pack exceeds the limits, and may be sound;
-//   otherwise            the error of `find_base`.
+//   otherwise            the error of `find_base`, or of `visit`, which is optional.
 Result<std::vector<UnpackedObject>> ReadPack(ObjectFormat format, std::string_view pack,
                                              const PackReadLimits& limits,
-                                             const FindBase& find_base);
+                                             const FindBase& find_base,
+                                             const OnPackObject& visit = {});
 
 }  // namespace quorate::git

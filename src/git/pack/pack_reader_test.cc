@@ -305,11 +305,26 @@ TEST_P(PackReaderTest, LimitsAreNotRefusals) {
   EXPECT_EQ(Read(builder.Finish()).error().code(), Code::kResourceExhausted);
 }
 
+// A log may have such a pack, from a node that took the larger base first.
+TEST_P(PackReaderTest, TheOrderOfOutsideBasesDoesNotDecideWhetherAPackFits) {
+  limits_.memory_bytes_max = 1600;
+  const std::string grown(700, 'g');
+  const std::string cut(1000, 'c');
+  outside_.Add(ObjectType::kBlob, grown);
+  outside_.Add(ObjectType::kBlob, cut);
+  PackBuilder builder(GetParam());
+  builder.ReferenceDelta(ObjectType::kBlob, grown, grown + "!");
+  builder.ReferenceDelta(ObjectType::kBlob, cut, cut.substr(0, 100));
+
+  EXPECT_EQ(Refusal(builder.Finish()), "none");
+}
+
 TEST_P(PackReaderTest, DeclaredSizesAllocateNothingByThemselves) {
   limits_.memory_bytes_max = std::size_t{1} << 60;
   const std::string huge = EntryHead(3, std::uint64_t{1} << 50) + Deflate("x");
-  EXPECT_EQ(Refusal(Sealed(1, huge)),
-            "invalid_argument: bad pack: object at offset 12: data ends before its declared size");
+  EXPECT_EQ(
+      Refusal(Sealed(1, huge)),
+      "invalid_argument: bad pack: object at offset 12: data does not have its declared size");
 }
 
 TEST_P(PackReaderTest, RandomPacksRoundTrip) {

@@ -15,6 +15,7 @@
 #include "git/object/object_check.h"
 #include "git/pack/pack_reader.h"
 #include "git/protocol/pkt_line.h"
+#include "git/testing/checked_object.h"
 #include "git/testing/pack_builder.h"
 #include "objects/fetch_answer.h"
 #include "objects/testing/memory_source.h"
@@ -94,7 +95,7 @@ class Objects {
         continue;
       }
       const git::CheckedObject checked =
-          git::CheckObject(id, at->second.type, at->second.content, git::FsckLevels()).value();
+          git::CollectFindings(id, at->second.type, at->second.content, git::FsckLevels()).value();
       for (const git::Reference& reference : checked.references) {
         if (reference.type != git::ObjectType::kCommit || !shallow.contains(id)) {
           open.push_back(reference.id);
@@ -191,6 +192,7 @@ struct History {
 
   std::vector<git::ObjectId> Some(std::mt19937& random, std::size_t count) const {
     std::vector<git::ObjectId> some;
+    some.reserve(count);
     for (std::size_t i = 0; i < count; ++i) {
       some.push_back(commits[random() % commits.size()]);
     }

@@ -30,13 +30,6 @@ Error Missing(const ObjectId& id) {
                fmt::format("object {} is missing, or has another type", id.ToHex()));
 }
 
-template <ObjectType kType>
-const ObjectId& EmptyObject(git::ObjectFormat format) {
-  static const ObjectId sha1 = *git::HashObject(git::ObjectFormat::kSha1, kType, "");
-  static const ObjectId sha256 = *git::HashObject(git::ObjectFormat::kSha256, kType, "");
-  return format == git::ObjectFormat::kSha1 ? sha1 : sha256;
-}
-
 }  // namespace
 
 Error Enough() {
@@ -68,11 +61,11 @@ bool IsRefusal(const Error& error) {
 }
 
 const ObjectId& Repo::empty_tree() const {
-  return EmptyObject<ObjectType::kTree>(format_);
+  return git::EmptyObject(format_, ObjectType::kTree);
 }
 
 const ObjectId& Repo::empty_blob() const {
-  return EmptyObject<ObjectType::kBlob>(format_);
+  return git::EmptyObject(format_, ObjectType::kBlob);
 }
 
 Result<std::optional<ObjectInfo>> Repo::FindInfo(const ObjectId& id) {

@@ -20,9 +20,9 @@ MemoryPlan PlanMemory(const Config& config, std::uint64_t usable_bytes) {
   // RocksDB, small caches, open repositories, connections, and what requests hold without a charge.
   const std::uint64_t own = (96 << 20) + plan.budget / 8;
   plan.bitmap_indexes = plan.budget / 16;  // Of open repositories, and so a part of `own`.
-  // They get a thirty-second of the budget, also out of `own`.
-  plan.indexings =
-      plan.budget < (512 << 20) ? 0 : std::max<std::uint64_t>(plan.budget / (2ULL << 30), 1);
+  // The indexer's threads get 32 MiB each, and a thirty-second of a large budget together, also out of `own`.
+  plan.indexing_threads =
+      plan.budget < (512 << 20) ? 0 : std::max<std::uint64_t>(plan.budget / (1ULL << 30), 2);
   const std::uint64_t taken = own + plan.object_cache + plan.advertisement_cache;
   plan.requests = std::max(plan.budget - std::min(taken, plan.budget), plan.budget / 4);
   // A container without a CPU limit sees all processors of its host, and each busy thread takes memory.

@@ -13,9 +13,9 @@ struct MemoryPlan {
   std::uint64_t object_cache = 0;
   std::uint64_t bitmap_indexes = 0;
   std::uint64_t advertisement_cache = 0;
-  std::uint64_t requests = 0;   // With their processes.
-  std::uint64_t indexings = 0;  // A number: see objects::ObjectCache::indexings_max.
-  std::uint64_t threads = 0;    // The most that the default of `server.threads` may be.
+  std::uint64_t requests = 0;          // With their processes.
+  std::uint64_t indexing_threads = 0;  // A number: see objects::IndexingBudget.
+  std::uint64_t threads = 0;           // The most that the default of `server.threads` may be.
 };
 
 // `usable_bytes` is the memory of the machine or container.

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "objects/indexing_budget.h"
+
 namespace quorate::server {
 namespace {
 
@@ -33,9 +35,10 @@ TEST(MemoryPlanTest, IndexingsAndBitmapsLeaveRoomForTheNode) {
   for (config.memory_bytes = 256 << 20; config.memory_bytes < 1LL << 40; config.memory_bytes *= 2) {
     const MemoryPlan plan = PlanMemory(config, 0);
     const std::uint64_t promised = plan.object_cache + plan.advertisement_cache + plan.requests +
-                                   plan.bitmap_indexes + plan.indexings * (64 << 20);
+                                   plan.bitmap_indexes +
+                                   plan.indexing_threads * objects::IndexingBudget::kBytesPerThread;
     EXPECT_LE(promised + (64 << 20), plan.budget);
-    EXPECT_EQ(plan.indexings > 0, plan.budget >= 512 << 20);
+    EXPECT_EQ(plan.indexing_threads > 0, plan.budget >= 512 << 20);
   }
 }
 

@@ -38,7 +38,11 @@ cluster::NodeOptions NodeOptionsOf(const Config& config) {
   options.objects.allocation_bytes_max = memory.budget / 2;  // A delta needs its base, too.
   options.objects.cache =
       std::make_shared<objects::ObjectCache>(memory.object_cache, memory.bitmap_indexes);
-  options.objects.cache->indexings_max = memory.indexings;
+  objects::IndexingBudget& indexing = options.objects.cache->indexing;
+  indexing.threads.size = memory.indexing_threads;
+  indexing.threads_of_one_max = static_cast<std::uint64_t>(Threads(config));
+  indexing.objects.size = memory.budget / objects::IndexingBudget::kBytesPerObject;
+  options.objects.free_bytes_min = static_cast<std::uint64_t>(config.free_disk_bytes);
   options.prune_grace = std::chrono::days(config.prune_days);
   if (const Result<std::chrono::seconds> keep = archive::ParseKeep(config.backup_keep)) {
     options.running_time_tick = archive::SweepInterval(*keep);

@@ -86,7 +86,7 @@ env::Gauge* OwnGaugeOf(WorkClass work, env::Metrics& metrics) {
       return &metrics.GetGauge("quorate_fetch_streams",
                                "Large fetches that are being answered in process", {});
     case WorkClass::kPushProcess:
-      return &metrics.GetGauge("quorate_git_indexers", "Places for git index-pack taken by pushes.",
+      return &metrics.GetGauge("quorate_git_indexers", "Places for indexing taken by large pushes.",
                                {});
     case WorkClass::kQueryProcess:
       return processes("queries");

@@ -31,7 +31,7 @@ class ChildMemory;
 enum class WorkClass : std::uint8_t {
   kFetchProcess,  // `git upload-pack`
   kFetchStream,   // A large fetch that is answered in process.
-  kPushProcess,   // `git index-pack` while a pack arrives.
+  kPushProcess,   // The indexing of a large pack, from its first bytes.
   kPushCommands,  // A push of very many references.
   kQuery,         // From its start to the end of its answer.
   kQueryMemory,   // Its places are bytes.

@@ -17,7 +17,7 @@ Awaitable<PackIntake::Received> PackIntake::ReadPack(Push& push) {
   std::string gathered;
   while (!body_ended_) {
     if (push.unpack_failed() || push.repeated() || !push.request().expects_pack()) {
-      place_.reset();  // No process will index the rest.
+      place_.reset();  // The rest will not be indexed.
       co_return co_await Drop();
     }
     Result<std::string_view> piece = co_await source_.Read();
@@ -87,8 +87,7 @@ Awaitable<PackIntake::Received> PackIntake::Drop() {
   co_return Received::kWhole;
 }
 
-// This pack is large enough for a `git index-pack` of its own, which needs a permit. If there is
-// none, refuses the push and returns false.
+// Indexing a pack of this size needs a permit. If there is none, refuses the push and returns false.
 Awaitable<bool> PackIntake::TakePlace(Push& push) {
   if (!place_.has_value()) {
     Result<Admission::Grant> place = co_await services_.admission.Admit(

@@ -34,7 +34,7 @@ class PackIntake {
   bool holds_pack() const { return holds_pack_; }
   // Blocks. Writes the last piece. With `keep`, which requires holds_pack(), the next call writes the whole pack again.
   void WriteRest(Push& push, bool keep);
-  // Returns the permit after the process that indexed a large pack has ended.
+  // Returns the permit once a large pack is indexed.
   void GiveUpPlace() { place_.reset(); }
 
   // Reads the rest of the body and drops it.
@@ -52,7 +52,7 @@ class PackIntake {
   std::string written_;  // With HoldPieces(), the bytes before rest_.
   bool holds_pieces_ = false;
   bool holds_pack_ = true;
-  std::optional<Admission::Grant> place_;  // For the process that indexes a large pack.
+  std::optional<Admission::Grant> place_;  // The permit for indexing a large pack.
 };
 
 }  // namespace quorate::service

@@ -183,7 +183,7 @@ void PushSession::CheckAndCommit(Callback<Attempt> done) {
   if (push_->request().expects_pack() && gate_ == nullptr) {
     CheckPack();
   }
-  intake_.GiveUpPlace();  // `git index-pack` has ended.
+  intake_.GiveUpPlace();  // The pack is indexed.
   if (push_->unpack_failed()) {
     std::move(done)(Attempt());
   } else if (!runs_scripts_) {

@@ -12,6 +12,7 @@
 
 #include "env/wall_clock.h"
 #include "git/object/object_check.h"
+#include "git/testing/checked_object.h"
 #include "git/testing/pack_builder.h"
 #include "service/commands/transact.h"
 #include "txn/blocking.h"
@@ -320,6 +321,7 @@ void SimulatedClient::CheckDisks(const NodeLife& life, PartitionId partition, Ls
 Result<std::string> SimulatedClient::ReadAll(NodeLife& life, SimulatedRepository& repository) {
   const Handle open = QUORATE_TRY(Find(life, repository));
   std::vector<std::uint64_t> floors;  // Other clients may write meanwhile.
+  floors.reserve(repository.keys.size());
   for (const RegisterCheck& check : repository.keys) {
     floors.push_back(check.floor());
   }
@@ -409,7 +411,7 @@ Result<std::optional<git::ObjectId>> SimulatedClient::FindLost(cluster::Reposito
       return std::optional(id);
     }
     const auto checked =
-        QUORATE_TRY(git::CheckObject(id, object->type, object->content, git::FsckLevels()));
+        QUORATE_TRY(git::CollectFindings(id, object->type, object->content, git::FsckLevels()));
     for (const git::Reference& reference : checked.references) {
       if (seen.insert(reference.id).second) {
         next.push_back(reference.id);

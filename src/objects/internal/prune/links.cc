@@ -100,19 +100,4 @@ Status ForEachLinkIn(
   return step->Finish([&reader](std::string_view bytes) { return reader.Add(bytes); });
 }
 
-Status ForEachObjectIn(const GitPlace& place, git::ObjectFormat format,
-                       env::ChildLauncher& children, const std::stop_token& cancelled,
-                       const std::function<Status(const git::ObjectId& id, git::ObjectType type,
-                                                  std::uint64_t size)>& visit) {
-  GitPlace alone = place;
-  alone.alternates.clear();
-  const auto step = QUORATE_TRY(GitStep::Start(
-      children, alone, cancelled,
-      {"cat-file", "--batch-all-objects", "--batch-check", "--unordered", "--buffer"}));
-  return step->FinishByLines([&](std::string_view line) -> Status {
-    const BatchHead head = QUORATE_TRY(ParseBatchHead(format, line));
-    return visit(head.id, head.type, head.size);
-  });
-}
-
 }  // namespace quorate::objects::internal

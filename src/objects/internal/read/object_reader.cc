@@ -65,19 +65,23 @@ Result<std::optional<git::Object>> ObjectReader::FindForRedo(const git::ObjectId
 }
 
 Result<std::optional<SharedObject>> ObjectReader::FindQuickly(const git::ObjectId& id,
-                                                              std::uint64_t size_max) {
-  return IsDropped(id) ? std::optional<SharedObject>() : FindShared(id, size_max, /*hashes=*/false);
+                                                              std::uint64_t size_max,
+                                                              const git::ContentMemory& memory) {
+  return IsDropped(id) ? std::optional<SharedObject>()
+                       : FindShared(id, size_max, /*hashes=*/false, memory);
 }
 
 Result<std::optional<SharedObject>> ObjectReader::FindShared(const git::ObjectId& id,
-                                                             std::uint64_t size_max, bool hashes) {
+                                                             std::uint64_t size_max, bool hashes,
+                                                             const git::ContentMemory& memory) {
   if (recent_ != nullptr) {  // Their names were checked when they arrived.
     if (std::optional<SharedObject> recent = QUORATE_TRY(recent_->Find(id, size_max))) {
       return recent;
     }
   }
   const auto packed = [&] {
-    return hashes ? Named(id, packed_.Find(id, size_max)) : packed_.Find(id, size_max);
+    return hashes ? Named(id, packed_.Find(id, size_max, memory))
+                  : packed_.Find(id, size_max, memory);
   };
   const auto loose = [&]() -> Result<std::optional<SharedObject>> {
     std::optional<git::Object> object =

@@ -39,7 +39,9 @@ class ObjectReader {
   // Works like Find(), but also returns a dropped object, because a log entry that is redone may build on it.
   Result<std::optional<git::Object>> FindForRedo(const git::ObjectId& id, std::uint64_t size_max);
   // Works like Find(), but neither copies nor hashes a packed object. It relies on zlib's checksum.
-  Result<std::optional<SharedObject>> FindQuickly(const git::ObjectId& id, std::uint64_t size_max);
+  // `memory` holds a packed object and its bases.
+  Result<std::optional<SharedObject>> FindQuickly(const git::ObjectId& id, std::uint64_t size_max,
+                                                  const git::ContentMemory& memory = {});
   // Returns the object as its pack stores it, or nullopt if the object does not exist or is loose.
   Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id);
 
@@ -53,7 +55,8 @@ class ObjectReader {
     return damage_ == nullptr ? std::move(read) : damage_->Reported(std::move(read));
   }
   Result<std::optional<SharedObject>> FindShared(const git::ObjectId& id, std::uint64_t size_max,
-                                                 bool hashes);
+                                                 bool hashes,
+                                                 const git::ContentMemory& memory = {});
 
   const RecentObjects* const recent_;
   LooseObjects* const loose_;

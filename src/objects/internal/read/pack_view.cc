@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "git/pack/delta.h"
-#include "git/pack/pack_reader.h"
 #include "git/pack/zlib.h"
 
 namespace quorate::objects::internal {
@@ -27,6 +26,14 @@ Result<T> AsStored(Result<T> result) {
     return BadEntry(result.error().message());
   }
   return result;
+}
+
+Error LinkTooLarge() {
+  return {Code::kResourceExhausted, "a delta or its base is too large"};
+}
+
+SharedObject ObjectOf(git::ObjectType type, git::HeldBytes content) {
+  return {.type = type, .content = content.bytes, .owner = std::move(content.owner)};
 }
 
 std::string_view BodyOf(const git::PackIndex& index, std::string_view pack) {
@@ -97,7 +104,8 @@ Result<ObjectHead> PackView::HeadAt(std::uint32_t position) const {
   return ObjectHead{*link.entry.type, size, deltas, deltas == 0 ? 0 : link.entry.size};
 }
 
-Result<SharedObject> PackView::ObjectAt(std::uint32_t position, std::uint64_t size_max) const {
+Result<SharedObject> PackView::ObjectAt(std::uint32_t position, std::uint64_t size_max,
+                                        const git::ContentMemory& memory) const {
   const Link link = QUORATE_TRY(LinkAt(index_.OffsetAt(position)));
   std::optional<SharedObject> known = cache_.contents.Find({serial_, link.offset});
   const std::uint64_t size =
@@ -105,11 +113,24 @@ Result<SharedObject> PackView::ObjectAt(std::uint32_t position, std::uint64_t si
   if (size > size_max) {
     return ObjectTooLarge(names().At(position), size_max);
   }
-  return known ? *std::move(known) : Resolve(link, std::max(size_max, kDeltaBaseBytesMax));
+  return known ? *std::move(known) : Resolve(link, std::max(size_max, kDeltaBaseBytesMax), memory);
 }
 
 // Follows the deltas down to a whole or cached object, and applies them on the way back.
-Result<SharedObject> PackView::Resolve(Link link, std::uint64_t bytes_max) const {
+Result<SharedObject> PackView::Resolve(Link link, std::uint64_t bytes_max,
+                                       const git::ContentMemory& memory) const {
+  const auto inflate = [&](const git::PackEntry& entry) {
+    return entry.size > bytes_max
+               ? Result<git::HeldBytes>(LinkTooLarge())
+               : AsStored(memory.Inflate(body_.substr(entry.stream_at), entry.size));
+  };
+  // A file is seldom read twice, unless others build on it. The cache takes nothing that was spilled.
+  const auto remember = [&](std::uint64_t offset, const SharedObject& object, bool is_base) {
+    if ((is_base || object.type != git::ObjectType::kBlob) &&
+        object.content.size() <= memory.bytes_max) {
+      cache_.contents.Insert({serial_, offset}, object, object.content.size());
+    }
+  };
   std::vector<Link> deltas;
   std::optional<SharedObject> object;
   while (!object && !link.entry.type) {
@@ -120,36 +141,26 @@ Result<SharedObject> PackView::Resolve(Link link, std::uint64_t bytes_max) const
   std::uint64_t work = 0;
   if (!object) {
     work = deltas.empty() ? 0 : link.entry.size;
-    object = SharedObject::Of(*link.entry.type, QUORATE_TRY(Inflate(link.entry, bytes_max)));
-    Remember(link.offset, *object, !deltas.empty());
+    object = ObjectOf(*link.entry.type, QUORATE_TRY(inflate(link.entry)));
+    remember(link.offset, *object, !deltas.empty());
   }
   for (; !deltas.empty(); deltas.pop_back()) {
-    const std::string delta = QUORATE_TRY(Inflate(deltas.back().entry, bytes_max));
-    object = SharedObject::Of(
-        object->type, QUORATE_TRY(AsStored(git::ApplyDelta(object->content, delta, bytes_max))));
+    const git::HeldBytes inflated = QUORATE_TRY(inflate(deltas.back().entry));
+    const std::string_view delta = inflated.bytes;
+    const git::Delta parsed = QUORATE_TRY(AsStored(git::ParseDelta(delta)));
+    if (parsed.base_size == object->content.size() && parsed.target_size > bytes_max) {
+      return LinkTooLarge();
+    }
+    object = ObjectOf(object->type, QUORATE_TRY(AsStored(memory.Apply(object->content, parsed))));
     work += delta.size() + kLinkWork + (deltas.size() > 1 ? object->content.size() : 0);
     const bool is_costly = 4 * delta.size() >= object->content.size();  // To inflate again.
     // Fresh memory costs more than applying a few deltas again, so most links of a long chain are not kept.
     if (deltas.size() <= 2 || deltas.size() % kKeptLinks == 0 || is_costly) {
-      Remember(deltas.back().offset, *object, deltas.size() > 1);
+      remember(deltas.back().offset, *object, deltas.size() > 1);
     }
   }
   object->work = work;
   return *std::move(object);
-}
-
-Result<std::string> PackView::Inflate(const git::PackEntry& entry, std::uint64_t bytes_max) const {
-  if (entry.size > bytes_max) {
-    return Error(Code::kResourceExhausted, "a delta or its base is too large");
-  }
-  return AsStored(git::InflateStored(body_.substr(entry.stream_at), entry.size));
-}
-
-// A file is seldom read twice, unless others build on it.
-void PackView::Remember(std::uint64_t offset, const SharedObject& object, bool is_base) const {
-  if (is_base || object.type != git::ObjectType::kBlob) {
-    cache_.contents.Insert({serial_, offset}, object, object.content.size());
-  }
 }
 
 Result<PackedForm> PackView::FormAt(std::uint32_t position) const {

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "git/pack/content_memory.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_index.h"
 #include "objects/internal/read/object_head.h"
@@ -36,7 +37,9 @@ class PackView {
   Result<ObjectHead> HeadAt(std::uint32_t position) const;
   // Returns the object at `position`. Fails with kResourceExhausted if the object is larger than `size_max`, or if one
   // of its bases is larger than both `size_max` and 512 MiB.
-  Result<SharedObject> ObjectAt(std::uint32_t position, std::uint64_t size_max) const;
+  // `memory` holds the object and the contents on the way to it.
+  Result<SharedObject> ObjectAt(std::uint32_t position, std::uint64_t size_max,
+                                const git::ContentMemory& memory = {}) const;
   // Returns the stored form of the object at `position`, without an owner. The first call sorts all offsets, and keeps
   // 4 bytes for each object.
   Result<PackedForm> FormAt(std::uint32_t position) const;
@@ -49,9 +52,8 @@ class PackView {
 
   Result<Link> LinkAt(std::uint64_t offset) const;
   Result<std::uint64_t> BaseOffset(const git::PackEntry& delta, std::size_t depth) const;
-  Result<SharedObject> Resolve(Link link, std::uint64_t bytes_max) const;
-  Result<std::string> Inflate(const git::PackEntry& entry, std::uint64_t bytes_max) const;
-  void Remember(std::uint64_t offset, const SharedObject& object, bool is_base) const;
+  Result<SharedObject> Resolve(Link link, std::uint64_t bytes_max,
+                               const git::ContentMemory& memory) const;
   Result<std::size_t> RankOf(std::uint64_t offset) const;
 
   const git::ObjectFormat format_;

@@ -128,9 +128,10 @@ Result<std::optional<ObjectHead>> PackedObjects::FindHead(const git::ObjectId& i
 }
 
 Result<std::optional<SharedObject>> PackedObjects::Find(const git::ObjectId& id,
-                                                        std::uint64_t size_max) {
-  return Search<SharedObject>(id, [size_max](const PackList::Shared& pack, std::uint32_t position) {
-    return pack->view->ObjectAt(position, size_max);
+                                                        std::uint64_t size_max,
+                                                        const git::ContentMemory& memory) {
+  return Search<SharedObject>(id, [&](const PackList::Shared& pack, std::uint32_t position) {
+    return pack->view->ObjectAt(position, size_max, memory);
   });
 }
 

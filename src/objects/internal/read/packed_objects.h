@@ -22,6 +22,7 @@
 #include "env/file_system.h"
 #include "env/posix/mapped_file.h"
 #include "git/object/object_id.h"
+#include "git/pack/content_memory.h"
 #include "objects/internal/read/object_head.h"
 #include "objects/stored_object.h"
 
@@ -54,7 +55,8 @@ class PackedObjects {
   Result<std::optional<ObjectHead>> FindHead(const git::ObjectId& id);
   // Returns the object without checking its hash. Fails with kResourceExhausted if the content is larger than
   // `size_max`.
-  Result<std::optional<SharedObject>> Find(const git::ObjectId& id, std::uint64_t size_max);
+  Result<std::optional<SharedObject>> Find(const git::ObjectId& id, std::uint64_t size_max,
+                                           const git::ContentMemory& memory = {});
   Result<std::optional<PackedForm>> FindForm(const git::ObjectId& id);
   // Works like QuerySource::ForEachId() on the objects of the packs and `others` together.
   Status ForEachId(const git::ObjectId& first, std::size_t bytes,

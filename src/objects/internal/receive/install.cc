@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/fault_point.h"
 #include "objects/internal/common/pack_names.h"
-#include "objects/internal/receive/index_in_process.h"
 #include "objects/internal/receive/index_pack.h"
 #include "objects/internal/receive/quarantined.h"
 #include "objects/internal/receive/small_check.h"
@@ -86,14 +85,10 @@ Status InstallAsPack(StoreContext& context, Lsn lsn, const PackRecord& record,
     return MoveIntoPlace(context, lsn, record, indexed->quarantine().pack_path(),
                          indexed->quarantine().index_path());
   }
-  std::unique_ptr<IndexPack> indexing = IndexLogged(context, record);
-  if (indexing == nullptr) {
-    indexing = QUORATE_TRY(
-        IndexPack::Start(context, IndexPack::Checks::kNone, record.objects, nullptr, {}));
-    QUORATE_TRY(indexing->Write(record.inline_bytes));
-    QUORATE_TRY(indexing->Finish());
-  }
-  return MoveIntoPlace(context, lsn, record, indexing->pack_path(), indexing->index_path());
+  const std::unique_ptr<Quarantine> indexed = QUORATE_TRY(
+      IndexPack::Run(context, {.checks = IndexPack::Checks::kNone, .objects = record.objects},
+                     record.inline_bytes));
+  return MoveIntoPlace(context, lsn, record, indexed->pack_path(), indexed->index_path());
 }
 
 // kInvalidArgument: the pack does not unpack in memory.

@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "objects/internal/receive/index_pack.h"
+#include "objects/internal/receive/quarantine.h"
 #include "objects/internal/receive/small_check.h"
 #include "objects/internal/store/store_context.h"
 #include "objects/pack_installer.h"
@@ -35,7 +35,7 @@ class SmallPack final : public QuarantinedPack {
 // survives a crash. A middle one stays in incoming/, because its log entry contains it.
 class IndexedPack final : public QuarantinedPack {
  public:
-  IndexedPack(StoreContext& context, PackRecord record, std::shared_ptr<IndexPack> quarantine)
+  IndexedPack(StoreContext& context, PackRecord record, std::shared_ptr<Quarantine> quarantine)
       : context_(context), record_(std::move(record)), quarantine_(std::move(quarantine)) {}
   ~IndexedPack() override;
   IndexedPack(const IndexedPack&) = delete;
@@ -48,7 +48,7 @@ class IndexedPack final : public QuarantinedPack {
   void OnInstalled();
   std::unique_ptr<IndexedPack> NewOwner() const;
 
-  const IndexPack& quarantine() const { return *quarantine_; }
+  const Quarantine& quarantine() const { return *quarantine_; }
   bool persisted() const { return persisted_; }
 
  private:
@@ -56,7 +56,7 @@ class IndexedPack final : public QuarantinedPack {
 
   StoreContext& context_;
   const PackRecord record_;
-  const std::shared_ptr<IndexPack> quarantine_;
+  const std::shared_ptr<Quarantine> quarantine_;
   bool persisted_ = false;
 };
 

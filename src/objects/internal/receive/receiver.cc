@@ -10,9 +10,7 @@
 #include "objects/accepted_pack.h"
 #include "objects/internal/prune/links.h"
 #include "objects/internal/read/ancestry.h"
-#include "objects/internal/receive/index_in_process.h"
 #include "objects/internal/receive/quarantined.h"
-#include "objects/internal/receive/repeated_objects.h"
 
 namespace quorate::objects::internal {
 namespace {
@@ -30,11 +28,19 @@ Status Receiver::Write(std::string_view bytes) {
   }
   Status status = context_.damage.Examined(TakeIn(bytes));
   if (!status) {
-    failed_ = status.error();
-    indexing_.reset();
-    std::string().swap(buffer_);
+    Fail(status.error());
   }
   return status;
+}
+
+void Receiver::Fail(const Error& error) {
+  failed_ = error;
+  if (indexing_ != nullptr) {
+    warnings_ = indexing_->warnings();
+  }
+  indexing_.reset();
+  quarantine_.reset();
+  std::string().swap(buffer_);
 }
 
 Status Receiver::TakeIn(std::string_view bytes) {
@@ -57,7 +63,7 @@ Status Receiver::TakeIn(std::string_view bytes) {
     }
     QUORATE_TRY(CheckHeader());
   }
-  if (!StaysInMemory()) {
+  if (!IsSmall()) {
     QUORATE_TRY(Spill());
     return indexing_->Write(bytes);
   }
@@ -81,21 +87,21 @@ bool Receiver::IsSmall() const {
          received_ <= context_.options.inline_bytes_max;
 }
 
-// Only a small pack may build on pending objects.
-bool Receiver::StaysInMemory() const {
-  return IsSmall() || (!pending_ && MayIndexInProcess(context_, objects_, received_));
-}
-
-// A process would not find the pending objects.
-Status Receiver::MayStartGit() const {
+// Only a small pack may build on pending objects, because a `git` process would not find them.
+Status Receiver::MayUseDisk() const {
   return pending_ ? Error(Code::kResourceExhausted, "the pack cannot be checked in memory") : Ok();
 }
 
-// Moves the pack from memory to `git index-pack`, which also gets the following bytes.
+IndexPack::Request Receiver::NewRequest() const {
+  return {.checks = checks_, .objects = objects_, .levels = levels_, .cancelled = cancelled_};
+}
+
+// Moves the pack from memory to a quarantine, which also gets the following bytes.
 Status Receiver::Spill() {
-  QUORATE_TRY(MayStartGit());
-  indexing_ =
-      QUORATE_TRY(IndexPack::Start(context_, checks_, objects_, on_progress_, cancelled_, levels_));
+  QUORATE_TRY(MayUseDisk());
+  IndexPack::Request request = NewRequest();
+  request.on_progress = on_progress_;
+  indexing_ = QUORATE_TRY(IndexPack::Start(context_, std::move(request)));
   const std::string bytes = std::exchange(buffer_, {});
   return indexing_->Write(bytes);
 }
@@ -105,92 +111,40 @@ Result<std::unique_ptr<QuarantinedPack>> Receiver::Finish() {
     return *failed_;
   }
   Result<std::unique_ptr<QuarantinedPack>> pack =
-      context_.damage.Examined(indexing_ != nullptr ? FinishIndexed()
-                               : IsSmall()          ? FinishSmall()
-                                                    : FinishInProcess());
+      context_.damage.Examined(indexing_ != nullptr ? FinishIndexed() : FinishSmall());
   if (!pack) {
-    failed_ = pack.error();
-    indexing_.reset();
-    std::string().swap(buffer_);
+    Fail(pack.error());
   }
   return pack;
 }
 
 Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishSmall() {
-  Result<SmallPackObjects> checked = CheckSmallPack(context_, levels_, buffer_, pending_);
+  Result<SmallPackObjects> checked =
+      CheckSmallPack(context_, levels_, buffer_, pending_, warnings_);
   if (!checked && checked.error().code() == Code::kResourceExhausted) {
-    return FinishByGit({});  // The pack is too large when unpacked.
+    QUORATE_TRY(Spill());
+    return FinishIndexed();
   }
-  if (!checked) {
-    return checked.error();
-  }
-  if (!IsApproved(*context_.cache, checked->special_files, levels_)) {
-    return FinishByGit(checked->special_files);
-  }
-  ReportChecked(checked->warnings);
-  PackRecord record;
-  record.digest = Sha256(buffer_);
-  record.size = buffer_.size();
-  record.objects = QUORATE_TRY(git::ParsePackHeader(buffer_)).objects;
-  record.inline_bytes = std::exchange(buffer_, {});
-  small_ = std::make_shared<const SmallPackObjects>(*std::move(checked));
-  return std::unique_ptr<QuarantinedPack>(std::make_unique<SmallPack>(std::move(record), small_));
-}
-
-Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishInProcess() {
-  if (cancelled_.stop_requested()) {
-    return Error(Code::kCancelled, "the push was cancelled");
-  }
-  IndexedInProcess indexed = CheckAndIndex(context_, levels_, buffer_);
-  if (indexed.pack == nullptr) {
-    return FinishByGit(indexed.unapproved);
-  }
-  std::string().swap(buffer_);  // Frees the memory.
-  indexing_ = std::move(indexed.pack);
-  ReportChecked(indexed.warnings);
-  return NewIndexedPack();
-}
-
-// `unapproved` are files that Git clients interpret, such as .gitmodules. Only `git index-pack` checks their content.
-Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishByGit(
-    const std::vector<git::SpecialFile>& unapproved) {
-  QUORATE_TRY(Spill());
-  Result<std::unique_ptr<QuarantinedPack>> pack = FinishIndexed();
-  if (pack && warnings_.empty() && !unapproved.empty()) {
-    Approve(*context_.cache, unapproved, levels_);
-  }
-  return pack;
-}
-
-void Receiver::ReportChecked(const std::vector<std::string>& warnings) {
-  for (const std::string& warning : warnings) {
-    warnings_.Add("warning: " + warning);
-  }
+  small_ = std::make_shared<const SmallPackObjects>(QUORATE_TRY(std::move(checked)));
   if (on_progress_) {
     const std::string count = std::to_string(objects_);
     on_progress_("Unpacking objects: 100% (" + count + "/" + count + "), done.\n");
   }
+  PackRecord record;
+  record.digest = Sha256(buffer_);
+  record.size = buffer_.size();
+  record.objects = objects_;
+  record.inline_bytes = std::exchange(buffer_, {});
+  return std::unique_ptr<QuarantinedPack>(std::make_unique<SmallPack>(std::move(record), small_));
 }
 
 Result<std::unique_ptr<QuarantinedPack>> Receiver::FinishIndexed() {
-  Status indexed = indexing_->Finish();
-  if (indexing_->holds_repeats()) {
-    indexing_ = QUORATE_TRY(
-        IndexWithoutRepeats(context_, *indexing_, objects_, on_progress_, cancelled_, levels_));
-    indexed = Ok();
-  }
+  quarantine_ = QUORATE_TRY(indexing_->Finish());
   warnings_ = indexing_->warnings();
-  QUORATE_TRY(indexed);
-  if (context_.dropped.any()) {  // Git still finds them.
-    QUORATE_TRY(CheckAgain());
-  }
-  return NewIndexedPack();
-}
-
-Result<std::unique_ptr<QuarantinedPack>> Receiver::NewIndexedPack() {
-  PackRecord record = QUORATE_TRY(RecordOf(context_, indexing_->pack_path()));
+  indexing_.reset();
+  PackRecord record = QUORATE_TRY(RecordOf(context_, quarantine_->pack_path()));
   return std::unique_ptr<QuarantinedPack>(
-      std::make_unique<IndexedPack>(context_, std::move(record), indexing_));
+      std::make_unique<IndexedPack>(context_, std::move(record), quarantine_));
 }
 
 Result<PackReceiver::Target> Receiver::Resolve(const git::ObjectId& id) {
@@ -230,12 +184,12 @@ Result<bool> Receiver::IsAncestor(const git::ObjectId& ancestor, const git::Obje
 
 // Returns the directories in which git finds the store, and the pack unless that is in memory.
 Result<GitPlace> Receiver::Place() {
-  QUORATE_TRY(MayStartGit());
+  QUORATE_TRY(MayUseDisk());
   GitPlace store = QUORATE_TRY(context_.ForGit());
-  if (indexing_ == nullptr) {
+  if (quarantine_ == nullptr) {
     return store;
   }
-  GitPlace place = indexing_->Place();
+  GitPlace place = quarantine_->Place();
   place.alternates = {std::move(store.objects)};
   place.hold = std::move(store.hold);
   return place;
@@ -253,8 +207,11 @@ Result<std::optional<std::uint64_t>> Receiver::SizeIfNew(const git::ObjectId& id
 }
 
 Status Receiver::ForEachObject(const OnObject& visit) {
-  if (indexing_ != nullptr) {
-    return indexing_->ForEachObject(visit);
+  if (quarantine_ != nullptr) {
+    for (const auto& [id, type, size] : quarantine_->contents().objects) {
+      QUORATE_TRY(visit(id, type, size));
+    }
+    return Ok();
   }
   for (const git::UnpackedObject& object : small_->objects) {
     QUORATE_TRY(visit(object.id, object.type, object.content.size()));
@@ -263,8 +220,11 @@ Status Receiver::ForEachObject(const OnObject& visit) {
 }
 
 Status Receiver::ForEachLfsPointer(const OnLfsPointerBlob& visit) {
-  if (indexing_ != nullptr) {
-    return indexing_->ForEachLfsPointer(visit);
+  if (quarantine_ != nullptr) {
+    for (const auto& [id, pointer] : quarantine_->contents().lfs_pointers) {
+      QUORATE_TRY(visit(pointer, id));
+    }
+    return Ok();
   }
   for (const git::UnpackedObject& object : small_->objects) {
     const std::optional<git::LfsPointer> pointer =
@@ -276,16 +236,16 @@ Status Receiver::ForEachLfsPointer(const OnLfsPointerBlob& visit) {
 
 // Everything was there when the pack was checked first, so it lacks only what was dropped.
 Status Receiver::CheckAgain() {
-  if (indexing_ != nullptr && !context_.files.Exists(indexing_->pack_path())) {
+  if (quarantine_ != nullptr && !context_.files.Exists(quarantine_->pack_path())) {
     return Error(Code::kInternal, "the pack that is checked again is not there any more");
   }
   std::optional<git::ObjectId> missing;
   Status read = Ok();
   const auto has = [this](const git::ObjectId& id) {
-    if (indexing_ == nullptr) {
+    if (quarantine_ == nullptr) {
       return FindSmall(id) != nullptr || Pending(id) != nullptr;
     }
-    const Result<std::optional<ObjectHead>> head = indexing_->reader().FindHead(id);
+    const Result<std::optional<ObjectHead>> head = quarantine_->reader().FindHead(id);
     return head && head->has_value();
   };
   const auto look = [&](const git::ObjectId& to) {
@@ -300,9 +260,9 @@ Status Receiver::CheckAgain() {
       missing = to;
     }
   };
-  if (indexing_ != nullptr) {
+  if (quarantine_ != nullptr) {
     QUORATE_TRY(
-        ForEachLinkIn(indexing_->Place(), context_.format, context_.children, cancelled_,
+        ForEachLinkIn(quarantine_->Place(), context_.format, context_.children, cancelled_,
                       [&look](const git::ObjectId&, const git::ObjectId& to) { look(to); }));
   } else if (small_ != nullptr) {
     for (const git::UnpackedObject& object : small_->objects) {
@@ -316,22 +276,16 @@ Status Receiver::CheckAgain() {
     }
   }
   QUORATE_TRY(read);
-  return missing ? Status(Error(Code::kInvalidArgument,
-                                "did not receive expected object " + missing->ToHex()))
-                 : Ok();
+  return missing ? Status(NotReceived(*missing)) : Ok();
 }
 
 Result<std::string> Receiver::DirectoryForGit(const PackRecord& record) {
-  if (indexing_ != nullptr) {
-    return indexing_->Place().objects;
+  if (quarantine_ != nullptr) {
+    return quarantine_->Place().objects;
   }
   if (copy_ == nullptr) {
-    QUORATE_TRY(MayStartGit());
-    auto copy = QUORATE_TRY(
-        IndexPack::Start(context_, checks_, record.objects, nullptr, cancelled_, levels_));
-    QUORATE_TRY(copy->Write(record.inline_bytes));
-    QUORATE_TRY(copy->Finish());
-    copy_ = std::move(copy);
+    QUORATE_TRY(MayUseDisk());
+    copy_ = QUORATE_TRY(IndexPack::Run(context_, NewRequest(), record.inline_bytes));
   }
   return copy_->Place().objects;
 }
@@ -345,8 +299,8 @@ ObjectSource Receiver::Source() const {
             if (const git::Object* object = Pending(id)) {
               return std::optional<ObjectHead>(ObjectHead{object->type, object->content.size()});
             }
-            if (indexing_ != nullptr) {
-              std::optional<ObjectHead> head = QUORATE_TRY(indexing_->reader().FindHead(id));
+            if (quarantine_ != nullptr) {
+              std::optional<ObjectHead> head = QUORATE_TRY(quarantine_->reader().FindHead(id));
               if (head) {
                 return head;
               }
@@ -360,9 +314,9 @@ ObjectSource Receiver::Source() const {
             if (const git::Object* object = Pending(id)) {
               return std::optional<git::Object>(*object);
             }
-            if (indexing_ != nullptr) {
+            if (quarantine_ != nullptr) {
               std::optional<git::Object> found =
-                  QUORATE_TRY(indexing_->reader().Find(id, git::kParsedObjectBytesMax));
+                  QUORATE_TRY(quarantine_->reader().Find(id, git::kParsedObjectBytesMax));
               if (found) {
                 return found;
               }

@@ -1,5 +1,5 @@
-// Receiver receives and checks the pack of one push. A small pack stays in memory. Any other pack goes to a quarantine
-// directory: in process if it fits into memory, or else through `git index-pack`.
+// Receiver receives and checks the pack of one push. A small pack stays in memory. IndexPack writes any other
+// pack to a quarantine directory.
 //
 // Used by one thread at a time; calls block. After a crash ObjectStore::Open() empties the quarantines.
 #pragma once
@@ -53,16 +53,12 @@ class Receiver final : public PackReceiver {
   bool has_limits() const { return checks_ == IndexPack::Checks::kStrict; }
   Status CheckHeader();
   bool IsSmall() const;
-  bool StaysInMemory() const;
-  Status MayStartGit() const;
+  Status MayUseDisk() const;
+  IndexPack::Request NewRequest() const;
   Status Spill();
   Result<std::unique_ptr<QuarantinedPack>> FinishSmall();
-  Result<std::unique_ptr<QuarantinedPack>> FinishInProcess();
-  Result<std::unique_ptr<QuarantinedPack>> FinishByGit(
-      const std::vector<git::SpecialFile>& unapproved);
   Result<std::unique_ptr<QuarantinedPack>> FinishIndexed();
-  Result<std::unique_ptr<QuarantinedPack>> NewIndexedPack();
-  void ReportChecked(const std::vector<std::string>& warnings);
+  void Fail(const Error& error);
   ObjectSource Source() const;
   Result<GitPlace> Place();
   const git::UnpackedObject* FindSmall(const git::ObjectId& id) const;
@@ -80,10 +76,12 @@ class Receiver final : public PackReceiver {
   bool header_checked_ = false;
   std::uint32_t objects_ = 0;            // The object count in the header of the pack.
   std::string buffer_;                   // The pack, until it is in a quarantine.
-  std::shared_ptr<IndexPack> indexing_;  // The quarantine, or null while the pack is in memory.
-  std::shared_ptr<const SmallPackObjects> small_;  // Set by FinishSmall().
+  std::unique_ptr<IndexPack> indexing_;  // Set from Spill() until Finish().
+  // Finish() sets one of these two.
+  std::shared_ptr<Quarantine> quarantine_;
+  std::shared_ptr<const SmallPackObjects> small_;
   // DirectoryForGit() writes this copy of a pack that is in memory.
-  std::unique_ptr<IndexPack> copy_;
+  std::unique_ptr<Quarantine> copy_;
   std::function<void(std::string_view)> on_progress_;
   WarningLines warnings_;
   PeeledTags peeled_;

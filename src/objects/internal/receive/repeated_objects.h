@@ -1,21 +1,17 @@
-// IndexWithoutRepeats() lets the store accept packs that have an object twice.
-//
-// Git servers accept such packs, but `git index-pack --strict` refuses them after all other checks.
-// This function writes the pack again with each object once, and checks the result.
+// RemoveRepeats() lets the store accept packs that have an object twice. Git servers accept such
+// packs, but `git index-pack --strict` and `git fsck` refuse them.
 #pragma once
 
-#include <memory>
-#include <stop_token>
+#include <string>
 
 #include "base/result.h"
-#include "objects/internal/receive/index_pack.h"
+#include "env/file_system.h"
+#include "git/pack/pack_scan.h"
 
 namespace quorate::objects::internal {
 
-// `refused` is a pack for which holds_repeats() is true. The returned one has passed Finish(). The
-// other arguments are those of IndexPack::Start().
-Result<std::unique_ptr<IndexPack>> IndexWithoutRepeats(
-    StoreContext& context, const IndexPack& refused, std::uint32_t objects,
-    IndexPack::OnProgress on_progress, std::stop_token cancelled, const git::FsckLevels& levels);
+// Replaces the complete pack at `path` by one with each object once, and updates the offsets and
+// checksums of `pack`, whose deltas are resolved. It copies the compressed bytes. Blocks.
+Status RemoveRepeats(env::FileSystem& files, const std::string& path, git::ScannedPack& pack);
 
 }  // namespace quorate::objects::internal

@@ -162,7 +162,7 @@ Status Fsck::CheckPack(const std::string& name) {
         }
       }));
   if (status == 0) {  // A stored pack may have entries that only `git index-pack` can read.
-    const Result<std::uint64_t> read = ReadEntryHeads(
+    const Status read = ReadEntryHeads(
         context_.format,
         {.pack = path + std::string(kPackSuffix), .index = path + std::string(kIndexSuffix)},
         request_.cancelled);

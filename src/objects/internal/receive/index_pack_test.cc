@@ -1,14 +1,15 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <filesystem>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "base/testing/seeds.h"
 #include "git/pack/pack_format.h"
 #include "git/pack/pack_indexing.h"
 #include "git/pack/zlib.h"
+#include "objects/accepted_pack.h"
 #include "objects/object_cache.h"
 #include "objects/quarantine_reader.h"
 #include "objects/testing/object_store_fixture.h"
@@ -16,9 +17,9 @@
 namespace quorate::objects {
 namespace {
 
-class IndexInProcessTest : public ObjectStoreFixture, private env::ChildLauncher {
+class IndexPackTest : public ObjectStoreFixture, private env::ChildLauncher {
  protected:
-  IndexInProcessTest() {
+  IndexPackTest() {
     options_.cache = std::make_shared<ObjectCache>(1 << 20);
     store_ = OpenCounted(root());
     first_record_ = Install(first_.pack);
@@ -65,7 +66,7 @@ class IndexInProcessTest : public ObjectStoreFixture, private env::ChildLauncher
   int processes_ = 0;
 };
 
-TEST_P(IndexInProcessTest, ABranchIsValidatedWithoutAProcess) {
+TEST_P(IndexPackTest, ABranchIsValidatedWithoutAProcess) {
   const auto pack = Receive(Branch().Finish()).value();
   EXPECT_TRUE(receiver_->IsAncestor(first_.commit, tip_).value());
   EXPECT_FALSE(receiver_->IsAncestor(tip_, first_.commit).value());
@@ -88,7 +89,7 @@ TEST_P(IndexInProcessTest, ABranchIsValidatedWithoutAProcess) {
   EXPECT_EQ(processes_, 0);
 }
 
-TEST_P(IndexInProcessTest, LeaderAndFollowerWriteTheIndexOfGit) {
+TEST_P(IndexPackTest, LeaderAndFollowerWriteTheIndexOfGit) {
   const PackRecord middle = Install(Branch().Finish());
   const PackRecord large = Install(Large(3, 1'000'000));
   const auto follower = OpenCounted(directory_.path() + "/2");
@@ -103,56 +104,115 @@ TEST_P(IndexInProcessTest, LeaderAndFollowerWriteTheIndexOfGit) {
   ExpectSound({tip_});
 }
 
-TEST_P(IndexInProcessTest, GitGetsWhatDoesNotFit) {
-  EXPECT_FALSE(NeedsGit(Large(998, 1)));
-  EXPECT_TRUE(NeedsGit(Large(999, 1)));
-  EXPECT_TRUE(NeedsGit(Large(1, 4 << 20)));
-  git::PackBuilder inflating = Branch();
-  inflating.Blob(std::string(16 << 20, 'x'));
-  EXPECT_TRUE(NeedsGit(inflating.Finish()));
+TEST_P(IndexPackTest, NoSizeNeedsGit) {
+  EXPECT_FALSE(NeedsGit(Large(5000, 1)));
+  EXPECT_FALSE(NeedsGit(Large(1, 5 << 20)));
 
-  options_.cache->indexings += options_.cache->indexings_max;
-  EXPECT_TRUE(NeedsGit(Branch().Finish()));
-  --options_.cache->indexings;
-  EXPECT_FALSE(NeedsGit(Branch().Finish()));
-}
-
-TEST_P(IndexInProcessTest, GitChecksAVeryLargeTree) {
-  std::string entries;
-  for (const std::size_t mebibytes : {3U, 5U}) {
-    while (entries.size() < mebibytes << 20) {
-      const std::string name = std::to_string(10'000'000 + entries.size()) + text_;
-      entries += git::TreeContent({{"100644", name, first_.blob}});
-    }
-    git::PackBuilder builder = Branch();
-    builder.Add(git::ObjectType::kTree, entries);
-    EXPECT_EQ(NeedsGit(builder.Finish()), mebibytes == 5);
-  }
-}
-
-TEST_P(IndexInProcessTest, TheBasesTogetherMustFit) {
   git::PackBuilder builder = Branch();
-  for (const char letter : {'a', 'b'}) {
-    const std::string base(9 << 20, letter);
-    Install(Small(base).pack);
-    builder.ReferenceDelta(git::ObjectType::kBlob, base, base.substr(0, 50));
-    EXPECT_EQ(NeedsGit(builder.Finish()), letter == 'b');
+  std::string entries;
+  while (entries.size() < 5 << 20) {
+    const std::string name = std::to_string(10'000'000 + entries.size()) + text_;
+    entries += git::TreeContent({{"100644", name, first_.blob}});
   }
+  builder.Add(git::ObjectType::kTree, entries);
+  const std::string stored(9 << 20, 's');
+  Install(Small(stored).pack);
+  const git::ObjectId next = builder.ReferenceDelta(git::ObjectType::kBlob, stored, stored + "1");
+  const git::ObjectId last = builder.OffsetDelta(next, stored + "2");
+  const PackRecord record = Install(builder.Finish());
+  git::PackBuilder on_a_delta = Branch();
+  const git::ObjectId third =
+      on_a_delta.ReferenceDelta(git::ObjectType::kBlob, stored + "2", stored + "3");
+  const PackRecord second = Install(on_a_delta.Finish());
+
+  EXPECT_EQ(processes_, 0);
+  EXPECT_EQ(store_->Find(last, 10 << 20).value()->content, stored + "2");
+  EXPECT_EQ(store_->Find(third, 10 << 20).value()->content, stored + "3");
+  ExpectIndexOfGit(root(), record);
+  ExpectIndexOfGit(root(), second);
+  EXPECT_TRUE(std::filesystem::is_empty(root() + "/incoming"));
 }
 
-TEST_P(IndexInProcessTest, NoObjectIsStoredTwice) {
-  git::PackBuilder twice = Branch();
-  twice.Blob(text_ + "0");
-  EXPECT_EQ(Install(twice.Finish()).objects, 121U);
+TEST_P(IndexPackTest, AFlawInAStreamedTreeIsFound) {
+  options_.cache->indexing.bytes_per_push = 64;
+  git::PackBuilder builder = Branch();
+  builder.Tree({{"100644", ".git", first_.blob}});
+  EXPECT_THAT(Refusal(builder.Finish()), testing::HasSubstr("hasDotgit"));
+}
 
+TEST_P(IndexPackTest, TheScratchFilesOfAPushLeaveTheReserveOfTheDisk) {
+  options_.free_bytes_min = 1ULL << 60;
+  receiver_.reset();
+  store_ = OpenCounted(directory_.path() + "/2");
+  git::PackBuilder builder(GetParam());
+  const std::string base(9 << 20, 'b');
+  builder.OffsetDelta(builder.Blob(base), base + "1");
+
+  EXPECT_EQ(Refusal(builder.Finish()), "resource_exhausted: the disk is full");
+
+  // Another node has accepted the pack, which is too large for the memory when unpacked.
+  const std::string pack = builder.Finish();
+  const PackRecord logged{
+      .digest = Sha256(pack), .size = pack.size(), .objects = 2, .inline_bytes = pack};
+  EXPECT_TRUE(Install(logged, nullptr));
+}
+
+TEST_P(IndexPackTest, PushesShareTheMemoryForTables) {
+  options_.cache->indexing.objects.size = 6000;
+  EXPECT_THAT(Refusal(Large(6000, 1)),
+              testing::HasSubstr("the pack has 6002 objects, and this node has memory for 6000"));
+  const auto restore = NewReceiverOfAccepted(*store_);
+  const std::string archived = Large(11'000, 1);
+  ASSERT_TRUE(restore->Write(archived));
+
+  EXPECT_THAT(Refusal(Large(5000, 1)), testing::HasSubstr("try again later"));
+  EXPECT_EQ(Refusal(Branch().Finish()), "none");
+  ASSERT_TRUE(restore->Finish());
+  EXPECT_EQ(Refusal(Large(5000, 1)), "none");
+}
+
+TEST_P(IndexPackTest, MoreReferencesThanThePackCanAnswerAreRefused) {
+  git::PackBuilder builder = Branch();
+  std::vector<git::TreeItem> items;
+  for (int i = 100'000; i < 160'000; ++i) {
+    const std::string name = std::to_string(i);
+    items.push_back({"100644", name, git::IdOf(GetParam(), git::ObjectType::kBlob, name)});
+  }
+  builder.Tree(items);
+  EXPECT_THAT(Refusal(builder.Finish()), testing::HasSubstr("did not receive expected object"));
+
+  git::PackBuilder blobs(GetParam());
+  for (const git::TreeItem& item : items) {
+    blobs.Blob(item.name);
+  }
+  Install(blobs.Finish());
+  EXPECT_EQ(Refusal(builder.Finish()), "none");
+}
+
+TEST_P(IndexPackTest, TheEmptyTreeIsAddedIfAClientLeavesItOut) {
+  const git::ObjectId empty = git::IdOf(GetParam(), git::ObjectType::kTree, "");
+  git::PackBuilder builder(GetParam());
+  const git::ObjectId commit = builder.Commit({.tree = empty, .parents = {}});
+
+  EXPECT_EQ(Install(builder.Finish()).objects, 2U);
+
+  EXPECT_TRUE(Has(empty));
+  ExpectSound({commit});
+}
+
+TEST_P(IndexPackTest, NoObjectIsStoredTwice) {
   git::PackBuilder circle = Branch();  // It yields its own base.
   circle.ReferenceDelta(git::ObjectType::kBlob, text_ + "0", text_);
-  processes_ = 0;
-  Refusal(circle.Finish());
-  EXPECT_GT(processes_, 0);
+  circle.Blob(text_ + "1");
+  const PackRecord record = Install(circle.Finish());
+
+  EXPECT_EQ(record.objects, 121U);
+  EXPECT_EQ(processes_, 0);
+  ExpectIndexOfGit(root(), record);
+  ExpectSound({tip_});
 }
 
-TEST_P(IndexInProcessTest, GitChecksEachSettingsFileOnce) {
+TEST_P(IndexPackTest, GitChecksEachSettingsFileOnce) {
   git::PackBuilder sound = Branch();
   sound.Tree({{"100644", ".gitattributes", sound.Blob("* text\n")}});
   EXPECT_TRUE(NeedsGit(sound.Finish()));
@@ -165,7 +225,7 @@ TEST_P(IndexInProcessTest, GitChecksEachSettingsFileOnce) {
   }
 }
 
-TEST_P(IndexInProcessTest, AnApprovalHoldsInOtherStoresThatHaveTheFile) {
+TEST_P(IndexPackTest, AnApprovalHoldsInOtherStoresThatHaveTheFile) {
   git::PackBuilder sound(GetParam());
   const git::ObjectId file = sound.Blob("* text\n");
   sound.Tree({{"100644", ".gitattributes", file}});
@@ -179,7 +239,7 @@ TEST_P(IndexInProcessTest, AnApprovalHoldsInOtherStoresThatHaveTheFile) {
   EXPECT_THAT(Refusal(without_file.Finish()), testing::HasSubstr("gitattributesMissing"));
 }
 
-TEST_P(IndexInProcessTest, AnApprovalHoldsOnlyForItsLevels) {
+TEST_P(IndexPackTest, AnApprovalHoldsOnlyForItsLevels) {
   git::PackBuilder bad(GetParam());
   bad.Tree({{"100644", ".gitmodules", bad.Blob("[submodule \"a\"]\npath = a\nurl = -x\n")}});
   const auto lenient =
@@ -190,7 +250,7 @@ TEST_P(IndexInProcessTest, AnApprovalHoldsOnlyForItsLevels) {
   EXPECT_THAT(Refusal(bad.Finish()), testing::HasSubstr("gitmodulesUrl"));
 }
 
-TEST_P(IndexInProcessTest, ADropIsNoticedBeforeAndAfterTheCheck) {
+TEST_P(IndexPackTest, ADropIsNoticedBeforeAndAfterTheCheck) {
   const auto pack = Receive(Branch().Finish()).value();
   ASSERT_TRUE(store_->Drop(Lsn{2}, first_.commit.raw()));
   EXPECT_FALSE(receiver_->CheckAgain());
@@ -198,12 +258,12 @@ TEST_P(IndexInProcessTest, ADropIsNoticedBeforeAndAfterTheCheck) {
   EXPECT_FALSE(NeedsGit(Large(200, 1)));
 }
 
-TEST_P(IndexInProcessTest, ADroppedObjectCompletesNoPack) {
+TEST_P(IndexPackTest, ADroppedObjectCompletesNoPack) {
   ASSERT_TRUE(store_->Drop(Lsn{2}, first_.blob.raw()));
   EXPECT_THAT(Refusal(Branch().Finish()), testing::HasSubstr(first_.blob.ToHex()));
 }
 
-TEST_P(IndexInProcessTest, OtherBytesUnderAStoredNameAreRefused) {
+TEST_P(IndexPackTest, OtherBytesUnderAStoredNameAreRefused) {
   git::PackBuilder builder = Branch();
   const git::ObjectId id = builder.Blob("one");
   const std::string entry = git::WholeEntry(git::ObjectType::kBlob, "two");
@@ -215,10 +275,13 @@ TEST_P(IndexInProcessTest, OtherBytesUnderAStoredNameAreRefused) {
       git::WritePackIndex(GetParam(), {{id, {git::kPackHeaderSize, git::Crc32(entry)}}},
                           forged.substr(git::kPackHeaderSize + entry.size()))));
   Reopen();
-  EXPECT_NE(Refusal(builder.Finish()), "none");
+  for (const std::uint64_t memory : {8U << 20, 8U}) {  // The second streams each blob.
+    options_.cache->indexing.bytes_per_push = memory;
+    EXPECT_THAT(Refusal(builder.Finish()), testing::HasSubstr("stored with another content"));
+  }
 }
 
-TEST_P(IndexInProcessTest, ADeltaTooShortForGitIsRefused) {
+TEST_P(IndexPackTest, ADeltaTooShortForGitIsRefused) {
   const std::string delta = {static_cast<char>(text_.size()), '\0'};
   for (git::PackBuilder builder : {git::PackBuilder(GetParam()), Branch()}) {
     builder.Raw(git::EntryHead(git::kReferenceDelta, delta.size()) +
@@ -227,30 +290,7 @@ TEST_P(IndexInProcessTest, ADeltaTooShortForGitIsRefused) {
   }
 }
 
-TEST_P(IndexInProcessTest, SpoiledDeltasAreJudgedAsByGit) {
-  const git::PackBuilder branch = Branch();
-  const Seeds seeds = ChooseSeeds(1, 40);
-  for (std::uint64_t seed = seeds.first; seed < seeds.end(); ++seed) {
-    Prng prng(seed);
-    std::string delta = git::MakeDelta(text_, text_ + "more");
-    const auto spoil = [&prng](std::string& bytes) {
-      char& byte = bytes[prng.Below(bytes.size())];
-      byte = static_cast<char>(byte ^ (1 << prng.Below(8)));
-    };
-    std::string head = git::EntryHead(git::kReferenceDelta, delta.size());
-    spoil(prng.Below(4) == 0 ? head : delta);
-    git::PackBuilder builder = branch;
-    builder.Raw(head + std::string(first_.blob.raw()) + git::Deflate(delta));
-    options_.cache->indexings_max = 0;
-    const std::string by_git = Refusal(builder.Finish());
-    options_.cache->indexings_max = 1;
-    processes_ = 0;
-    EXPECT_EQ(Refusal(builder.Finish()), by_git) << "QUORATE_SEED=" << seed;
-    EXPECT_EQ(processes_ == 0, by_git == "none") << "QUORATE_SEED=" << seed;
-  }
-}
-
-INSTANTIATE_TEST_SUITE_P(Formats, IndexInProcessTest, kBothFormats, NameOfFormat);
+INSTANTIATE_TEST_SUITE_P(Formats, IndexPackTest, kBothFormats, NameOfFormat);
 
 }  // namespace
 }  // namespace quorate::objects

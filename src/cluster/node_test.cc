@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "cluster/cluster_admin.h"
 #include "cluster/testing/world.h"
 #include "env/testing/temporary_folder.h"
@@ -391,7 +392,8 @@ TEST_P(NodeTest, CallsOfTheLastUserOfAClosedRepositoryAreAnswered) {
   std::shared_ptr<Repository> repository = world_.Create("a").value();
   ASSERT_TRUE(world_.Delete("a"));
   std::promise<void> proceed;
-  repository->transactions().ReadSnapshot([held = proceed.get_future()](auto) { held.wait(); });
+  repository->transactions().ReadSnapshot(
+      [held = proceed.get_future()](const auto&) { held.wait(); });
   repository->transactions().RetryApply();
   auto [done, outcome] = World::Promise<Result<txn::TransactionOutcome>>();
   repository->transactions().FindOutcome(std::string(16, 'i'), std::move(done));
@@ -491,7 +493,7 @@ TEST(LogModeChangeTest, RaftIsTakenUpPutDownAndTakenUpAgain) {
 // Prints how long; asserts nothing about time. QUORATE_REPOSITORIES sets how many.
 TEST(NodeSizeTest, ManyRepositoriesReopen) {
   const char* wanted = std::getenv("QUORATE_REPOSITORIES");
-  const int count = wanted != nullptr ? std::atoi(wanted) : 100;
+  const int count = wanted != nullptr ? ParseNumber<int>(wanted).value() : 100;
   const env::TemporaryFolder folder;
   World world(folder.path() + "/data", LogMode::kRaft);
   ASSERT_TRUE(world.Open());

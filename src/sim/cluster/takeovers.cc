@@ -65,11 +65,13 @@ void SimulationRun::UndoTakeovers() {
   if (place_.failure() || IsRestartDue() || stays->life() == nullptr) {
     return;
   }
-  // The balancer may have moved a vote just before.
-  const bool can_return = CountVotes(*stays, stuck, formers) == 2 &&
-                          ListVoters(*stays->life(), stuck).size() == cluster::kDefaultReplicas;
-  const std::array successors = {emptied[0]->id(), emptied[1]->id()};
+  // The balancer may have moved a vote of the chosen repository just before. Another one may still need both disks.
   const auto repositories = place_.repositories();
+  const bool can_return = std::ranges::any_of(repositories, [&](const auto& repository) {
+    return CountVotes(*stays, repository->partition, formers) == 2 &&
+           ListVoters(*stays->life(), repository->partition).size() == cluster::kDefaultReplicas;
+  });
+  const std::array successors = {emptied[0]->id(), emptied[1]->id()};
   for (std::size_t i = 0; can_return && i < repositories.size(); ++i) {
     if (CountVotes(*stays, repositories[i]->partition, successors) > (i < earlier ? 1 : 0)) {
       place_.Fail(repositories[i]->name + " has a vote on a successor that no former id had");

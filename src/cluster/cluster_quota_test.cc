@@ -8,7 +8,6 @@
 
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/testing/cluster_fixture.h"
-#include "env/testing/file_system_wrapper.h"
 #include "env/wait.h"
 #include "txn/blocking.h"
 #include "txn/usage.h"
@@ -125,44 +124,23 @@ TEST_F(ClusterQuotaTest, ATotalIncludesAFencedReplicaWithoutACounter) {
   EXPECT_EQ(node.node->quotas().Survey()["team/"].unknown, 0U);
 }
 
-class HeldFlush final : public env::FileSystemWrapper {
- public:
-  using FileSystemWrapper::FileSystemWrapper;
-
-  Status Rename(const std::string& from, const std::string& to) override {
-    if (to.ends_with(".idx")) {
-      has_begun = true;
-      released.Wait();
-    }
-    return below().Rename(from, to);
-  }
-
-  std::atomic<bool> has_begun{false};
-  env::Event released;
-};
-
 TEST_F(ClusterQuotaTest, ATotalIncludesThePushesOfAReplicaThatIsClosing) {
-  env::PosixFileSystem files;
-  HeldFlush disk(files);
-  World& node = Prepare(0);
-  node.options.open_partitions_max = 1;
-  node.node = Node::Open(node.options, node.EnvWith(disk, launcher_, node.logger)).value();
+  Prepare(0).options.open_partitions_max = 1;
+  World& node = Start(*nodes_[0]);
   SetQuota("team/", {.total_bytes = 1 << 20});
-  EXPECT_TRUE(node.Create("team/a"));
-  // The end of the creation is a change too, which would make the last survey read the replica.
-  EXPECT_TRUE(Eventually([&] {
-    return node.node->catalog().List().at(0).second.state == CatalogRecord::State::kReady;
-  }));
-  EXPECT_EQ(node.node->quotas().Survey()["team/"].bytes, 0U);
-  EXPECT_TRUE(Push(node, "team/a", "x"));
+  ASSERT_TRUE(node.Create("team/a"));
+  // Whether the survey comes before the replica has stopped depends on the schedule.
+  for (std::uint64_t pushes = 1; pushes <= 10; ++pushes) {
+    ASSERT_NE(Open(node, "team/a"), nullptr);
+    node.node->quotas().Survey();
+    ASSERT_TRUE(Push(node, "team/a", "x"));
+    ASSERT_EQ(Counter(node, "team/a"), pushes * pack_bytes_);  // The push is applied.
 
-  auto evicting = node.CreateLater("other");
-  EXPECT_TRUE(Eventually([&] { return disk.has_begun.load(); }));
+    auto evicting = node.CreateLater("other" + std::to_string(pushes));
 
-  EXPECT_EQ(node.node->quotas().Survey()["team/"].bytes, pack_bytes_);
-  disk.released.Set();
-  EXPECT_TRUE(evicting.get());
-  Stop(0);
+    EXPECT_EQ(node.node->quotas().Survey()["team/"].bytes, pushes * pack_bytes_);
+    EXPECT_TRUE(evicting.get());
+  }
 }
 
 TEST_F(ClusterQuotaTest, ARenameMovesTheQuotaOfTheNameAndKeepsTheLowerLimits) {

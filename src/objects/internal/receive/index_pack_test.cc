@@ -1,6 +1,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <set>
 #include <string>
@@ -131,6 +132,25 @@ TEST_P(IndexPackTest, NoSizeNeedsGit) {
   ExpectIndexOfGit(root(), record);
   ExpectIndexOfGit(root(), second);
   EXPECT_TRUE(std::filesystem::is_empty(root() + "/incoming"));
+}
+
+TEST_P(IndexPackTest, BytesThatTheDiskChangedGetNoNewChecksum) {
+  git::PackBuilder builder = Branch();
+  builder.Blob("no delta builds on this entry, so nothing inflates it again");
+  const std::string pack = builder.Finish();
+  receiver_ = store_->NewReceiver();
+  ASSERT_TRUE(receiver_->Write(pack));
+  const std::vector<std::string> files = Files();
+  const auto file = std::ranges::find_if(
+      files, [](const std::string& name) { return name.ends_with("pack-received.pack"); });
+  ASSERT_NE(file, files.end());
+  const std::size_t last = pack.size() - git::RawSize(GetParam()) - 1;
+  const std::string flipped(1, static_cast<char>(pack[last] ^ 1));
+  ASSERT_TRUE(files_.WriteAt(root() + "/" + *file, last, flipped));
+
+  const auto received = receiver_->Finish();
+  ASSERT_FALSE(received);
+  EXPECT_THAT(received.error().message(), testing::HasSubstr("the disk has changed"));
 }
 
 TEST_P(IndexPackTest, AFlawInAStreamedTreeIsFound) {

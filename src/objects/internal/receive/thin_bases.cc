@@ -1,10 +1,10 @@
 #include "objects/internal/receive/thin_bases.h"
 
-#include <algorithm>
 #include <functional>
 #include <utility>
 
 #include "base/bytes.h"
+#include "env/posix/mapped_file.h"
 #include "git/pack/pack_writer.h"
 
 namespace quorate::objects::internal {
@@ -92,11 +92,18 @@ Status ThinBases::Finish() {
 }
 
 Status ThinBases::WriteChecksum() const {
-  constexpr std::uint64_t kHashedBytesAtOnce = 256 << 10;
+  const auto file = QUORATE_TRY(env::MappedFile::Open(path_));
   git::PackHasher hasher(pack_.format);
-  for (std::uint64_t at = 0; at < pack_.end; at += kHashedBytesAtOnce) {
-    hasher.Update(QUORATE_TRY(
-        context_.files.ReadRange(path_, at, std::min(kHashedBytesAtOnce, pack_.end - at))));
+  hasher.Update(file->bytes().substr(0, git::kPackHeaderSize));
+  for (std::uint32_t position = 0; position < pack_.entries.size(); ++position) {
+    const git::ScannedEntry& entry = pack_.entries[position];
+    const std::string_view bytes =
+        file->bytes().substr(entry.offset, pack_.EndOf(position) - entry.offset);
+    // The new checksum would vouch for the damage on every replica.
+    if (git::Crc32(bytes) != entry.crc) {
+      return Error(Code::kInternal, "the disk has changed a part of the pack");
+    }
+    hasher.Update(bytes);
   }
   return ForClient(context_.files.WriteAt(path_, pack_.end, hasher.Finish()));
 }

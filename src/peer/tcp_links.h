@@ -36,11 +36,12 @@ struct TcpOptions {
   std::chrono::milliseconds retry_max{1000};
   // A node that was never reached may still be starting or joining. The warning waits so long.
   std::chrono::milliseconds first_contact_max{10'000};
-  std::chrono::milliseconds ping_period{250};
-  // Without a byte for so long, a node counts as lost.
+  // Without a byte for so long, a node counts as lost. Pings follow from it (internal/connection.h).
   std::chrono::milliseconds silence_max{2000};
   // The same for the channels other than kControl, which a large message may delay.
   std::chrono::milliseconds silence_others_max{5000};
+  // The limit of those channels while no frame waits for a sign of life. Their pings then only keep firewalls open.
+  std::chrono::milliseconds idle_others_max{50'000};
 };
 
 // All outlive the links.

@@ -53,7 +53,6 @@ TcpOptions Impatient() {
   options.connect_max = milliseconds(500);
   options.connect_step_max = milliseconds(500);
   options.silence_max = milliseconds(500);
-  options.ping_period = milliseconds(50);
   return options;
 }
 

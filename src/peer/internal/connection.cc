@@ -14,6 +14,10 @@ constexpr std::size_t kBatchBytesMax = 1 << 20;
 constexpr std::size_t kCopiedBytesMax = 32 << 10;  // Larger bodies are written from their place.
 constexpr std::size_t kHandledInPlaceBytesMax = 4 << 20;
 
+bool NeedsSign(const Frame& frame) {
+  return frame.kind == FrameKind::kMessage || frame.kind == FrameKind::kCall;
+}
+
 }  // namespace
 
 Connection::Connection(Strand strand, ConnectionLimits limits, ChannelMetrics& metrics,
@@ -22,7 +26,7 @@ Connection::Connection(Strand strand, ConnectionLimits limits, ChannelMetrics& m
       limits_(limits),
       metrics_(metrics),
       worker_(worker),
-      ticker_(strand_),
+      deadline_(strand_),
       heard_(Clock::now()) {
 }
 
@@ -61,13 +65,13 @@ bool Connection::Withdraw(std::uint64_t call) {
 Awaitable<void> Connection::Run(std::shared_ptr<Socket> socket, OnFrame on_frame) {
   socket_ = std::move(socket);
   on_frame_ = std::move(on_frame);
-  heard_ = Clock::now();
+  heard_ = wrote_at_ = Clock::now();
   if (!closed()) {
-    StartTicking();
+    Watch();
     Flush();
     co_await Read();
   }
-  ticker_.cancel();
+  deadline_.cancel();
   socket_->Close();
   on_frame_ = nullptr;  // It may own this connection.
 }
@@ -108,7 +112,9 @@ void Connection::Flush() {
   if (size == 0) {
     return;
   }
-  wrote_ = true;
+  wrote_at_ = Clock::now();
+  owes_sign_since_.reset();
+  Watch();
   metrics_.sent_bytes.Add(static_cast<double>(size));
   socket_->Write({asio::buffer(batch_), asio::buffer(large_)},
                  [self = shared_from_this()](const error_code& failed) {
@@ -140,6 +146,9 @@ std::size_t Connection::TakeBatch() {
         continue;
       }
     }
+    if (NeedsSign(frame) && !awaits_sign_since_) {
+      awaits_sign_since_ = Clock::now();
+    }
     AppendFrameHeader(batch_, frame);
     large_ = std::move(frame.body);
     if (large_.size() <= kCopiedBytesMax) {
@@ -151,29 +160,66 @@ std::size_t Connection::TakeBatch() {
   return batch_.size() + large_.size();
 }
 
-void Connection::StartTicking() {
-  ticked_ = Clock::now();
-  ticker_.expires_after(limits_.ping_period);
-  ticker_.async_wait([self = shared_from_this()](const error_code& cancelled) {
-    if (!cancelled && !self->closed()) {
-      self->Tick();
-      self->StartTicking();
+Clock::time_point Connection::PingDue() const {
+  const bool is_awaited = owes_sign_since_ || large_handled_ != nullptr;
+  const Clock::time_point idle_due = wrote_at_ + idle_max_ * 3 / 5;
+  return is_awaited
+             ? std::min(idle_due, owes_sign_since_.value_or(wrote_at_) + limits_.silence_max / 4)
+             : idle_due;
+}
+
+Clock::time_point Connection::SilenceEnd() const {
+  const Clock::time_point idle_end = heard_.load() + idle_max_;
+  return allowance_ + (awaits_sign_since_
+                           ? std::min(idle_end, *awaits_sign_since_ + limits_.silence_max)
+                           : idle_end);
+}
+
+void Connection::NoteHeard() {
+  const Clock::time_point now = Clock::now();
+  const bool was_idle = now - heard_.exchange(now) > limits_.silence_max / 3;
+  allowance_ = was_idle ? limits_.silence_max / 4 : std::chrono::milliseconds(0);
+  awaits_sign_since_.reset();
+}
+
+void Connection::OweSign() {
+  owes_sign_since_ = owes_sign_since_.value_or(heard_.load());
+}
+
+// Moves the timer with the deadline, so that regular traffic causes no wake-up. Small delays are ignored, because
+// moving the timer costs a system call.
+void Connection::Watch() {
+  const Clock::time_point due = std::min(PingDue(), SilenceEnd());
+  if ((armed_ <= due && due - armed_ < limits_.silence_max / 16) || closed()) {
+    return;
+  }
+  deadline_.expires_at(armed_ = due);
+  deadline_.async_wait([self = shared_from_this(), due](const error_code& cancelled) {
+    if (!cancelled && self->armed_ == due && !self->closed()) {
+      self->OnDeadline();
     }
   });
 }
 
-void Connection::Tick() {
+void Connection::OnDeadline() {
   const Clock::time_point now = Clock::now();
+  const auto late = now - std::exchange(armed_, Clock::time_point::max());
   // If this process itself was stopped, or does not read now, the other side's pings may still wait in the kernel.
-  if (now - ticked_ > 2 * limits_.ping_period || large_handled_ != nullptr) {
+  if (late > limits_.silence_max / 8 || large_handled_ != nullptr) {
     heard_ = now;
+    awaits_sign_since_ = awaits_sign_since_.transform([now](auto) { return now; });
   }
-  const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard_.load());
-  if (silent > limits_.silence_max + allowance_) {
+  if (now >= SilenceEnd()) {
+    const auto silent = std::chrono::duration_cast<std::chrono::milliseconds>(now - heard_.load());
     Close(fmt::format("nothing was heard for {} ms", silent.count()));
-  } else if (!std::exchange(wrote_, false)) {
+    return;
+  }
+  if (now >= PingDue()) {
+    wrote_at_ = now;  // A long write may delay the ping.
+    owes_sign_since_.reset();
     Send(Frame{});
   }
+  Watch();
 }
 
 Awaitable<void> Connection::Read() {
@@ -190,8 +236,7 @@ Awaitable<void> Connection::Read() {
       Close(failed.message());
       co_return;
     }
-    heard_ = Clock::now();
-    allowance_ = {};
+    NoteHeard();
     metrics_.received_bytes.Add(static_cast<double>(size));
     if (direct) {
       reader.Filled(size);
@@ -202,6 +247,10 @@ Awaitable<void> Connection::Read() {
       co_await HandleLarge(*large);
       large = HandleSmall(reader, bytes);
     }
+    if (reader.missing() > 0) {  // The sender of a long frame waits, too.
+      OweSign();
+    }
+    Watch();
   }
 }
 
@@ -212,6 +261,9 @@ std::optional<Frame> Connection::HandleSmall(FrameReader& reader, std::string_vi
     if (!frame) {
       Close(frame.error().message());
       return std::nullopt;
+    }
+    if (frame->has_value() && NeedsSign(**frame)) {
+      OweSign();
     }
     if (!frame->has_value() ||
         (worker_ != nullptr && (*frame)->body.size() > kHandledInPlaceBytesMax)) {
@@ -227,6 +279,7 @@ std::optional<Frame> Connection::HandleSmall(FrameReader& reader, std::string_vi
 Awaitable<void> Connection::HandleLarge(Frame& frame) {
   asio::steady_timer handled(strand_, Clock::time_point::max());
   large_handled_ = &handled;
+  Watch();
   asio::post(worker_->get_executor(),
              [self = shared_from_this(), frame = std::move(frame)]() mutable {
                self->Handle(std::move(frame));

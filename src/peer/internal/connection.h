@@ -1,10 +1,15 @@
 // Connection sends and receives frames on one socket, after the hellos.
 //
 // It can queue frames before it has its socket. The queue is bounded in bytes, but it takes one
-// frame beyond that bound besides the others. Both sides send something in every second `ping_period`, and each
-// closes the connection after `silence_max` without a byte.
+// frame beyond that bound besides the others.
+//
+// A side that has written a message or a call closes the connection after `silence_max` without a
+// byte, and the receiver writes something within a quarter of that time. Otherwise a side waits for
+// the idle limit, and the other one pings after three fifths of it. A connection that was idle may
+// stay silent a little longer, so it survives the same delay as a busy one.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -27,7 +32,6 @@ using Clock = std::chrono::steady_clock;
 struct ConnectionLimits {
   std::size_t body_bytes_max;
   std::size_t queue_bytes_max;
-  std::chrono::milliseconds ping_period;
   std::chrono::milliseconds silence_max;
 };
 
@@ -51,6 +55,9 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Before Run(), on the side that wrote the last hello: the other side's first byte takes a round trip longer.
   void AllowForFirstByte(std::chrono::milliseconds time) { allowance_ = time; }
 
+  // Before Run(), on both sides: raises the idle limit above `silence_max`.
+  void AllowIdle(std::chrono::milliseconds time) { idle_max_ = std::max(idle_max_, time); }
+
   // Runs on the strand until the connection is closed. Passes each frame to `on_frame`, except for
   // pings. The socket must have been made with the same strand.
   Awaitable<void> Run(std::shared_ptr<Socket> socket, OnFrame on_frame);
@@ -69,8 +76,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
  private:
   void Flush();
   std::uint64_t TakeBatch();
-  void StartTicking();
-  void Tick();
+  Clock::time_point PingDue() const;
+  Clock::time_point SilenceEnd() const;
+  void NoteHeard();
+  void OweSign();
+  void Watch();
+  void OnDeadline();
   Awaitable<void> Read();
   std::optional<Frame> HandleSmall(FrameReader& reader, std::string_view& bytes);
   Awaitable<void> HandleLarge(Frame& frame);
@@ -84,11 +95,15 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // On the strand only.
   std::shared_ptr<Socket> socket_;
   OnFrame on_frame_;
-  asio::steady_timer ticker_;
-  std::chrono::steady_clock::time_point ticked_;
+  asio::steady_timer deadline_;
+  Clock::time_point armed_ = Clock::time_point::max();
+  Clock::time_point wrote_at_;
+  std::chrono::milliseconds idle_max_ = limits_.silence_max;
+  // The first message or call that has arrived since the last write, and that has left since the last read.
+  std::optional<Clock::time_point> owes_sign_since_;
+  std::optional<Clock::time_point> awaits_sign_since_;
   std::chrono::milliseconds allowance_{0};       // Beyond silence_max.
   asio::steady_timer* large_handled_ = nullptr;  // Set while the worker has a frame.
-  bool wrote_ = false;                           // Since the last tick.
   std::string batch_;  // What is being written: small frames, then perhaps a large body.
   std::string large_;
 

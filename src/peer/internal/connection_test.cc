@@ -9,10 +9,8 @@
 namespace quorate::peer::internal {
 namespace {
 
-constexpr ConnectionLimits kLimits{.body_bytes_max = 100,
-                                   .queue_bytes_max = 60,
-                                   .ping_period = std::chrono::seconds(60),
-                                   .silence_max = std::chrono::seconds(60)};
+constexpr ConnectionLimits kLimits{
+    .body_bytes_max = 100, .queue_bytes_max = 60, .silence_max = std::chrono::seconds(60)};
 
 class ConnectionTest : public testing::Test {
  protected:
@@ -77,7 +75,7 @@ TEST_F(ConnectionTest, HandlesNothingMoreOnceExpelled) {
 
 TEST_F(ConnectionTest, OnlyTheFirstByteMayTakeLonger) {
   ConnectionLimits impatient = kLimits;
-  impatient.ping_period = impatient.silence_max = std::chrono::milliseconds(20);
+  impatient.silence_max = std::chrono::milliseconds(20);
   const auto sender = Make();
   const auto receiver = Make(impatient);
   receiver->AllowForFirstByte(std::chrono::hours(1));

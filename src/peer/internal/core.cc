@@ -1,5 +1,6 @@
 #include "peer/internal/core.h"
 
+#include <algorithm>
 #include <tuple>
 
 #include "peer/refusal.h"
@@ -27,8 +28,16 @@ ConnectionLimits Core::LimitsOf(std::optional<Channel> channel) const {
   const bool urgent = channel == Channel::kControl;
   return {.body_bytes_max = channel ? BytesMax(*channel) : kSingleCallBytesMax,
           .queue_bytes_max = urgent ? kUrgentQueueBytesMax : kQueueBytesMax,
-          .ping_period = options.ping_period,
           .silence_max = urgent ? options.silence_max : options.silence_others_max};
+}
+
+void Core::Agree(Connection& connection, std::optional<Channel> channel,
+                 const Versions& other) const {
+  constexpr std::uint32_t kVersionOfIdleChannels = 7;
+  if (channel && channel != Channel::kControl &&
+      std::min(identity().versions.max, other.max) >= kVersionOfIdleChannels) {
+    connection.AllowIdle(options.idle_others_max);
+  }
 }
 
 bool Core::SetIdentity(Identity identity) {

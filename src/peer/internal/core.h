@@ -53,6 +53,8 @@ class Core {
   }
   TlsContext tls() const { return certificates ? certificates->context() : nullptr; }
   ConnectionLimits LimitsOf(std::optional<Channel> channel) const;
+  // Applies what the introduction has agreed on. `other` are the versions of the other side.
+  void Agree(Connection& connection, std::optional<Channel> channel, const Versions& other) const;
 
   Identity identity() const {
     const MutexLock lock(mutex_);

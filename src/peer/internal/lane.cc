@@ -115,6 +115,7 @@ Awaitable<bool> Lane::Attempt() {
     co_return false;
   }
   const auto caller = Open();
+  core_.Agree(caller->connection(), channel_, dialed->other.versions);
   events_.on_connected();
   co_await caller->Run(dialed->socket);
   const std::string reason = caller->connection().reason();

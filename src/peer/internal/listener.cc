@@ -111,6 +111,7 @@ Awaitable<void> Listener::Talk(std::shared_ptr<Socket> socket, Strand strand, He
     if (guest.hello.channel == Channel::kControl) {
       on_arrival_(guest.hello.identity.node);
     }
+    core_.Agree(*guest.connection, guest.hello.channel, guest.hello.identity.versions);
     guest.connection->AllowForFirstByte(core_.options.connect_step_max);
     co_await guest.connection->Run(
         socket, [this, &guest](Frame frame) { Handle(guest, std::move(frame)); });

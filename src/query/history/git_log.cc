@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "query/common/listing.h"
 #include "query/files/attributes.h"
 #include "query/history/mailmap.h"
 
@@ -125,6 +126,28 @@ Status AskGitForLog(Repo& repo, const RevisionSet& set, const WalkOptions& optio
   };
   QUORATE_TRY(repo.RunGit(command, RecordSplitter(options.with_path ? '\0' : '\n', take)));
   return pass_on();
+}
+
+Result<std::string> AskGitForFormerPath(Repo& repo, const ObjectId& commit,
+                                        const std::string& path) {
+  const WalkOptions options{.paths = {.patterns = {path}, .literal = true},
+                            .count_max = 1,
+                            .follows_renames = true,
+                            .with_path = true};
+  FollowedPath followed(path);
+  bool has_commit = false;
+  const Sink take = [&](std::string_view record) {
+    if (std::exchange(has_commit, true)) {
+      followed.Take(record);
+    }
+    return Ok();
+  };
+  // Each later history of the file meets this commit again.
+  return Memoize(repo, {"former path", commit.ToHex(), path}, [&]() -> Result<std::string> {
+    QUORATE_TRY(repo.RunGit({.arguments = LogArguments(options), .input = commit.ToHex() + "\n"},
+                            RecordSplitter('\0', take)));
+    return followed.path();
+  });
 }
 
 }  // namespace quorate::query

@@ -32,17 +32,20 @@ Result<bool> DifferIn(Repo& repo, const ObjectId& before, const ObjectId& after,
   return differs;
 }
 
-void LimitToPaths(Repo& repo, std::vector<std::string> paths, git::HistoryOptions& history) {
+git::CommitGraph::MayChange MayChangeAnyOf(const std::vector<std::string>& paths) {
   std::vector<std::vector<git::PathKey>> keys;
   keys.reserve(paths.size());
   for (const std::string& path : paths) {
     keys.push_back(git::PathKey::WithFolders(path));
   }
-  const git::CommitGraph::MayChange may_change =
-      [keys = std::move(keys)](const git::PathFilter& filter) {
-        return std::ranges::any_of(keys,
-                                   [&filter](const auto& path) { return filter.MayHaveAll(path); });
-      };
+  return [keys = std::move(keys)](const git::PathFilter& filter) {
+    return std::ranges::any_of(keys,
+                               [&filter](const auto& path) { return filter.MayHaveAll(path); });
+  };
+}
+
+void LimitToPaths(Repo& repo, std::vector<std::string> paths, git::HistoryOptions& history) {
+  const git::CommitGraph::MayChange may_change = MayChangeAnyOf(paths);
   history.skip = [&repo, may_change](const ObjectId& commit,
                                      std::uint64_t date_min) -> Result<ObjectId> {
     QUORATE_TRY(repo.Step());
@@ -56,6 +59,52 @@ void LimitToPaths(Repo& repo, std::vector<std::string> paths, git::HistoryOption
     return DifferIn(repo, parent != nullptr ? parent->tree : repo.empty_tree(), node.tree, paths);
   };
 }
+
+// FollowedFile selects commits as `git log --follow` does: it sees all commits in the order of the
+// walk, and knows one name of the file at a time, even on parallel branches. A process compares
+// contents only where a commit adds the file.
+class FollowedFile {
+ public:
+  static bool Supports(const WalkOptions& options, const std::vector<std::string>& paths) {
+    return paths.size() == 1 && paths == options.paths.patterns && !paths.front().empty() &&
+           !paths.front().ends_with('/') && options.order == WalkOptions::Order::kDefault &&
+           !options.first_parent && !options.only_tips && !options.reverse;
+  }
+
+  FollowedFile(Repo& repo, git::CommitTable& table, std::string path)
+      : repo_(repo), table_(table), paths_{std::move(path)}, may_change_(MayChangeAnyOf(paths_)) {}
+
+  // Returns the name of the file in `node`, or nullopt if that commit is not listed.
+  Result<std::optional<std::string>> Take(const CommitNode& node) {
+    CommitNode* const parent = node.parents.empty() ? nullptr : node.parents.front();
+    if (node.parents.size() > 1 ||
+        (parent != nullptr && repo_.SkipUnchanged(node.id, may_change_, 0, 1) == parent->id)) {
+      return std::optional<std::string>();
+    }
+    QUORATE_TRY(parent != nullptr ? table_.Load(*parent) : Ok());
+    int changes = 0;
+    bool is_added = false;
+    const Visit<Change> count = [&](const Change& change) -> Status {
+      is_added = change.kind == Change::Kind::kAdded && change.after.path == paths_.front();
+      return ++changes > 1 ? Enough() : Ok();
+    };
+    const ObjectId before = parent != nullptr ? parent->tree : repo_.empty_tree();
+    QUORATE_TRY(UntilEnough(ForEachChange(repo_, before, node.tree, paths_, count)));
+    const std::optional<std::string> name =
+        changes > 0 ? std::optional(paths_.front()) : std::nullopt;
+    if (changes == 1 && is_added && parent != nullptr) {
+      paths_.front() = QUORATE_TRY(AskGitForFormerPath(repo_, node.id, *name));
+      may_change_ = MayChangeAnyOf(paths_);
+    }
+    return name;
+  }
+
+ private:
+  Repo& repo_;
+  git::CommitTable& table_;
+  std::vector<std::string> paths_;  // It has only the present name.
+  git::CommitGraph::MayChange may_change_;
+};
 
 Status AddTips(Repo& repo, const RevisionSet& set, git::CommitTable& table, HistoryWalk& walk) {
   // Exclusion spreads at once through loaded commits, and which parents are excluded decides how a merge is simplified.
@@ -81,8 +130,8 @@ Status WalkCommits(Repo& repo, const RevisionSet& set, const WalkOptions& option
     return Ok();
   }
   std::optional<std::vector<std::string>> paths = options.paths.AsPaths();
-  if (!paths || options.author || !options.messages.empty() || options.follows_renames ||
-      options.with_totals) {
+  if (!paths || options.author || !options.messages.empty() || options.with_totals ||
+      (options.follows_renames && !FollowedFile::Supports(options, *paths))) {
     return AskGitForLog(repo, set, options, visit);
   }
   git::HistoryOptions history{
@@ -91,10 +140,13 @@ Status WalkCommits(Repo& repo, const RevisionSet& set, const WalkOptions& option
       .only_tips = options.only_tips && std::ranges::none_of(set.tips, &Tip::excluded),
       .since = options.since,
       .until = options.until};
-  if (!paths->empty()) {
+  git::CommitTable table(CommitsOf(repo));
+  std::optional<FollowedFile> followed;
+  if (options.follows_renames) {
+    followed.emplace(repo, table, paths->front());
+  } else if (!paths->empty()) {
     LimitToPaths(repo, *std::move(paths), history);
   }
-  git::CommitTable table(CommitsOf(repo));
   HistoryWalk walker(table, std::move(history));
   QUORATE_TRY(AddTips(repo, set, table, walker));
   std::uint64_t shown = 0;
@@ -102,11 +154,16 @@ Status WalkCommits(Repo& repo, const RevisionSet& set, const WalkOptions& option
   Status visited;
   QUORATE_TRY(UntilEnough(walker.Run([&](const CommitNode& node) -> Status {
     if (!walker.Shows(node) ||
-        node.parents.size() > options.parents_max.value_or(node.parents.size()) ||
-        ++shown <= options.skip) {
+        node.parents.size() > options.parents_max.value_or(node.parents.size())) {
       return Ok();
     }
-    const Walked walked{.id = node.id, .left = node.Has(HistoryWalk::kLeft)};
+    std::optional<std::string> path = followed ? QUORATE_TRY(followed->Take(node)) : "";
+    if (!path || ++shown <= options.skip) {
+      return Ok();
+    }
+    const Walked walked{.id = node.id,
+                        .left = node.Has(HistoryWalk::kLeft),
+                        .path = options.with_path ? *std::move(path) : ""};
     if (options.reverse) {
       reversed.push_back(walked);
     } else {

@@ -32,8 +32,8 @@ struct WalkOptions {
   std::optional<std::string> author{};  // Basic regular expressions.
   std::vector<std::string> messages{};
   bool ignore_case = false;
-  bool maps_authors = false;  // `author` sees the names of the mailmap.
-  bool follows_renames = false;
+  bool maps_authors = false;     // `author` sees the names of the mailmap.
+  bool follows_renames = false;  // In a plain walk, only the search for a former name does.
   bool with_totals = false;
   bool with_path = false;  // REQUIRES: `follows_renames`, one path, no `reverse`, no `with_totals`.
 };

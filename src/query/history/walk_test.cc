@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "query/history/git_log.h"
 #include "query/testing/random_history.h"
 
 namespace quorate::query {
@@ -97,6 +98,41 @@ TEST(WalkTest, SimplifiesTheHistoryOfPathsLikeGitWithFilters) {
     history.test().WriteGraph("--all", {"--split", "--changed-paths"});
     history.Git({"config", "core.commitGraph", "false"});  // Git would sort by other rules.
     CompareWalks(history, /*with_paths=*/true);
+  });
+}
+
+// The walk of a process is the model. Each item is a commit and the name that the file has there.
+void CompareFollowedFiles(RandomHistory& history) {
+  for (int round = 0; round < 20; ++round) {
+    WalkOptions options{.follows_renames = true, .with_path = true};
+    Strings arguments;
+    if (round % 2 == 1) {
+      ChooseWalk(history, options, arguments);
+      options.reverse = false;
+    }
+    options.paths.patterns = {history.AnyPathspec()};
+    const Strings revisions = ChooseRevisions(history);
+    const RevisionSet set = ParseRevisions(history.repo(), revisions).value();
+    const auto list = [&](auto walk) {
+      Strings items;
+      walk(history.repo(), set, options, [&items](const Walked& walked) {
+        items.push_back(walked.id.ToHex() + " " + walked.path);
+        return Ok();
+      }).value();
+      return items;
+    };
+    ASSERT_EQ(list(WalkCommits), set.tips.empty() ? Strings() : list(AskGitForLog))
+        << options.paths.patterns.front() << ::testing::PrintToString(arguments)
+        << ::testing::PrintToString(revisions);
+  }
+}
+
+TEST(WalkTest, FollowsRenamesLikeGit) {
+  ForEachHistory([](RandomHistory& history) {
+    if (history.Below(2) == 0) {
+      history.test().WriteGraph("--all", {"--split", "--changed-paths"});
+    }
+    CompareFollowedFiles(history);
   });
 }
 

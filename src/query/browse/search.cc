@@ -2,10 +2,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "query/browse/text_finder.h"
+#include "query/files/blob.h"
 #include "query/files/decoding.h"
 
 namespace quorate::query {
@@ -100,10 +102,27 @@ class FileSearch {
     return found;
   }
 
+  // Every guessed encoding keeps the bytes of ASCII, and UTF-16 only adds NUL bytes. So most files need no decoding.
+  bool MayHaveAsciiMatch(std::string_view content) const {
+    if (!IsPlainAscii(options_.wanted)) {
+      return true;
+    }
+    std::string bytes(content);
+    std::erase(bytes, '\0');
+    return finders_.front().FindIn(bytes).has_value();
+  }
+
   Status SearchDecoded(std::string_view content, FoundFile& found) {
     constexpr std::uint64_t kGuessBytes = 256 << 10;  // Searching so much takes about as long.
-    const std::optional<Encoding> encoding =
-        FindEncoding(content, QUORATE_TRY(declared_.Find(found.entry.path)));
+    const bool may_match = MayHaveAsciiMatch(content);
+    if (!may_match && LooksBinary(content)) {
+      return Ok();
+    }
+    const std::string declared = QUORATE_TRY(declared_.Find(found.entry.path));
+    if (!may_match && declared.empty()) {
+      return Ok();
+    }
+    const std::optional<Encoding> encoding = FindEncoding(content, declared);
     if (!encoding) {
       return Ok();
     }

@@ -5,7 +5,9 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <memory>
+#include <numeric>
 #include <utility>
 
 #include "base/check.h"
@@ -117,9 +119,15 @@ Transcoder TranscoderOf(const Encoding& encoding) {
 }  // namespace
 
 bool IsUtf8(std::string_view bytes) {
+  constexpr std::ptrdiff_t kAsciiRun = 16;  // The compiler tests so many bytes at once.
+  const auto is_ascii_run = [](const char* at) {
+    return (std::accumulate(at, at + kAsciiRun, char{0}, std::bit_or<char>()) & 0x80) == 0;
+  };
   const char* const end = bytes.data() + bytes.size();
   for (const char* at = bytes.data(); at != end;) {
-    if ((*at & 0x80) == 0) {
+    if (end - at >= kAsciiRun && is_ascii_run(at)) {
+      at += kAsciiRun;
+    } else if ((*at & 0x80) == 0) {
       ++at;
     } else if (std::string_view rest(at, end); TakeCodePoint(rest)) {
       at = end - rest.size();

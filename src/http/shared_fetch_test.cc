@@ -257,5 +257,57 @@ TEST_F(SharedFetchTest, EveryClientLearnsWhyTheProcessFailed) {
   EXPECT_EQ(started(), 2);
 }
 
+class SharedArchiveTest : public SharedFetchTest {
+ protected:
+  // The script stands for `git archive`, and also answers `git version`.
+  SharedArchiveTest() {
+    children_.RunInPlace("[ -e " + asked_ + " ] || { : >" + asked_ +
+                         "; echo version; exit; }; printf '0008NAK\\n'; while [ ! -e " + proceed_ +
+                         " ]; do sleep 0.01; done; head -c 3145728 /dev/zero; printf END");
+  }
+
+  std::unique_ptr<RawClient> Download(const std::string& path = "/a.git/archive/main.tar") {
+    auto client = std::make_unique<RawClient>(server_->port());
+    client->Send("GET " + path + " HTTP/1.0\r\nHost: h\r\n\r\n");
+    EXPECT_THAT(client->ReadUntil("NAK\n"), EndsWith("0008NAK\n"));
+    return client;
+  }
+  double archives() const { return started() - 1; }
+
+  const std::string asked_ = folder_.path() + "/asked";
+};
+
+TEST_F(SharedArchiveTest, EqualDownloadsShareOneProcessAndTheFirstClientMayLeave) {
+  auto first = Download();
+  const auto second = Download();
+  first = nullptr;
+  Continue();
+
+  EXPECT_EQ(ReadRest(*second), 3U << 20);
+  EXPECT_EQ(ReadRest(*Download()), 3U << 20);
+  EXPECT_EQ(archives(), 1);
+}
+
+TEST_F(SharedArchiveTest, AnotherFormatOrAnotherRepositoryOfTheSameNameHasItsOwnAnswer) {
+  Continue();
+  ReadRest(*Download());
+  ReadRest(*Download("/a.git/archive/main.zip"));
+  EXPECT_EQ(archives(), 2);
+
+  ASSERT_TRUE(world_.Delete("a"));
+  ASSERT_TRUE(world_.Create("a"));
+  Push({kZero + " " + commit_ + " refs/heads/main"},
+       git::MakeSmallPush(git::ObjectFormat::kSha1, "one").pack);
+  ReadRest(*Download());
+  EXPECT_EQ(archives(), 3);
+}
+
+TEST_F(SharedArchiveTest, AFullDiskStopsNoDownload) {
+  disk_full_.Fill("/packs/");
+  Continue();
+  EXPECT_EQ(ReadRest(*Download()), 3U << 20);
+  EXPECT_EQ(ReadRest(*Download()), 3U << 20);
+}
+
 }  // namespace
 }  // namespace quorate::http

@@ -9,9 +9,12 @@
 #include <boost/asio/execution/context_as.hpp>
 #include <boost/asio/execution_context.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/strand.hpp>
+#include <exception>
 #include <memory>
 #include <utility>
 
+#include "base/check.h"
 #include "net/asio.h"
 
 namespace quorate::net {
@@ -42,5 +45,13 @@ class ContextLife final : public asio::execution_context::service {
 
   const std::weak_ptr<asio::io_context> context_;
 };
+
+// Runs the coroutine `work` on a new strand in the context of `executor`, so that it may outlive
+// the caller's connection. An exception in it aborts the process.
+template <class Work>
+void SpawnDetached(const asio::any_io_executor& executor, Work work) {
+  asio::co_spawn(asio::make_strand(*ContextLife::Hold(executor)), std::move(work),
+                 [](const std::exception_ptr& thrown) { QUORATE_CHECK(thrown == nullptr); });
+}
 
 }  // namespace quorate::net

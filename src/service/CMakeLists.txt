@@ -37,6 +37,7 @@ quorate_module(service
     download/download_source.h
     download/git_tar.h
     download/member_sink.h
+    download/shared_download.h
     download/zip_writer.h
     fetch/fetch_guard.h
     fetch/fetch_session.h
@@ -157,6 +158,7 @@ quorate_module(service
     download/compressor.cc
     download/download_source.cc
     download/git_tar.cc
+    download/shared_download.cc
     download/zip_writer.cc
     fetch/fetch_guard.cc
     fetch/fetch_session.cc

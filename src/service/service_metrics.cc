@@ -26,9 +26,10 @@ ServiceMetrics::ServiceMetrics(env::Metrics& metrics)
       view_cache_misses(
           metrics.GetCounter("quorate_view_cache_misses_total", "Views that were rendered", {})),
       pack_cache_hits(metrics.GetCounter("quorate_pack_cache_hits_total",
-                                         "Fetches that shared the answer of another one", {})),
+                                         "Fetches and downloads that shared an answer", {})),
       pack_cache_misses(metrics.GetCounter("quorate_pack_cache_misses_total",
-                                           "Fetches that began an answer to share", {})),
+                                           "Fetches and downloads that began an answer to share",
+                                           {})),
       pack_cache_bytes(metrics.GetGauge("quorate_pack_cache_bytes",
                                         "Disk space reserved by the pack cache", {})),
       children_started(metrics.GetCounter("quorate_git_children_started_total",

@@ -147,6 +147,15 @@ for url in "${url_of[@]}"; do
     done && cmp body v1.zip'
 done
 
+test_expect_success 'equal downloads share an archive, until a purge erases one of its files' '
+  url=${url_of[1]} && quorate repo create team/leak && git init --quiet leak && test_commit leak clean && git -C leak push --quiet "$url/team/leak.git" HEAD:refs/heads/main &&
+  echo hunter2 >leak/password && git -C leak add . && git -C leak commit --quiet --message leak && git -C leak push --quiet "$url/team/leak.git" HEAD:refs/heads/topic &&
+  path=team/leak/archive/$(git -C leak rev-parse HEAD).tar && get "$path" >first.tar && hits=$(metric quorate_pack_cache_hits_total) &&
+  get "$path" | cmp - first.tar && same "$(metric quorate_pack_cache_hits_total)" $((hits + 1)) &&
+  eventually grep --recursive --quiet hunter2 data-1/views &&
+  git -C leak push --quiet "$url/team/leak.git" :topic && quorate repo purge team/leak "$(git -C leak rev-parse HEAD:password)" &&
+  same "$(status_of "$path")" 404 && eventually test_must_fail grep --recursive --quiet hunter2 data-1/views'
+
 test_expect_success 'a private download asks for a password, and looks like a missing one to strangers' '
   url=${url_of[1]} && ann=$(quorate user create ann --admin | sed -n "s/^token: //p") &&
   echo "machine 127.0.0.1 login ann password $ann" >netrc && get team/tool/raw/v1/run --anyauth --netrc-file netrc | cmp - w/run &&

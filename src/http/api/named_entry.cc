@@ -57,7 +57,7 @@ Result<query::DeclaredEncodings> EncodingsAt(Browser& browser,
 
 service::DownloadSource DownloadSourceOf(Browser& browser) {
   return {.worker = browser.worker(),
-          .repository = *browser.request().repository,
+          .repository = browser.request().repository,
           .snapshot = browser.snapshot(),
           .repo = browser.repo()};
 }

@@ -136,7 +136,7 @@ Status SendCommitArchive(Browser& browser, service::CommitArchiveOptions options
       QUORATE_TRY(service::CommitArchive::Prepare(DownloadSourceOf(browser), options));
   download.file_name = fmt::format("{}{}{}.{}", options.folder, options.path.empty() ? "" : "-",
                                    AsPartOfFileName(options.path), ending.name);
-  download.version = QUORATE_TRY(archive.Fingerprint()).ToHex();
+  download.version = archive.fingerprint().ToHex();
   download.headers.emplace_back("Quorate-Commit", options.commit.ToHex());
   download.write = [&archive](ByteRange /*range*/, const query::Sink& sink) {
     return archive.Write(sink);

@@ -1,6 +1,7 @@
 #include "service/download/commit_archive.h"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -10,6 +11,7 @@
 #include "query/common/listing_cache.h"
 #include "service/download/compressor.h"
 #include "service/download/git_tar.h"
+#include "service/download/shared_download.h"
 #include "service/download/zip_writer.h"
 #include "service/read/tag_view.h"
 
@@ -85,6 +87,16 @@ Result<std::string> CachedGitVersion(query::Repo& repo) {
 
 }  // namespace
 
+struct CommitArchive::Plan {
+  Result<Sha256Digest> Fingerprint(const DownloadSource& source) const;
+  Status Write(const DownloadSource& source, const query::Sink& sink) const;
+  Status RunGit(query::Repo& repo, query::ArchiveOptions::Format format,
+                const query::Sink& sink) const;
+
+  CommitArchiveOptions options;
+  query::ArchiveSurvey survey;
+};
+
 Result<CommitArchive> CommitArchive::Prepare(const DownloadSource& source,
                                              CommitArchiveOptions options) {
   source.worker.BeginDownload();
@@ -94,48 +106,55 @@ Result<CommitArchive> CommitArchive::Prepare(const DownloadSource& source,
     QUORATE_TRY(source.repo.Step());
     QUORATE_TRY(source.CheckHasLfsFile(file, path));
   }
-  return CommitArchive(source, std::move(options), std::move(survey));
-}
-
-Result<Sha256Digest> CommitArchive::Fingerprint() const {
-  const std::string git_version = QUORATE_TRY(CachedGitVersion(source_.repo));
-  std::string tags;
-  if (survey_.may_substitute) {
-    const RepositoryView view = QUORATE_TRY(ViewOf(source_.repository, source_.snapshot));
-    tags = QUORATE_TRY(DigestTagView(view)).ToHex();
-  }
-  return query::ListKey({options_.commit.ToHex(), std::to_string(static_cast<int>(options_.format)),
-                         options_.folder, options_.path, survey_.lfs_files.empty() ? "" : "lfs",
-                         tags, git_version, Compressor::Versions()});
+  auto plan = std::make_shared<const Plan>(std::move(options), std::move(survey));
+  const Sha256Digest fingerprint = QUORATE_TRY(plan->Fingerprint(source));
+  return CommitArchive(source, std::move(plan), fingerprint);
 }
 
 Status CommitArchive::Write(const query::Sink& sink) const {
-  if (survey_.lfs_files.empty()) {
-    return RunGit(options_.format, sink);
+  return ShareDownload(source_, fingerprint_.ToHex(), std::bind_front(&Plan::Write, plan_), sink);
+}
+
+Result<Sha256Digest> CommitArchive::Plan::Fingerprint(const DownloadSource& source) const {
+  const std::string git_version = QUORATE_TRY(CachedGitVersion(source.repo));
+  std::string tags;
+  if (survey.may_substitute) {
+    const RepositoryView view = QUORATE_TRY(ViewOf(*source.repository, source.snapshot));
+    tags = QUORATE_TRY(DigestTagView(view)).ToHex();
+  }
+  return query::ListKey({options.commit.ToHex(), std::to_string(static_cast<int>(options.format)),
+                         options.folder, options.path, survey.lfs_files.empty() ? "" : "lfs", tags,
+                         git_version, Compressor::Versions()});
+}
+
+Status CommitArchive::Plan::Write(const DownloadSource& source, const query::Sink& sink) const {
+  if (survey.lfs_files.empty()) {
+    return RunGit(source.repo, options.format, sink);
   }
   query::MemoryCharge charge;
   std::unique_ptr<LfsInserter> inserter;
   std::unique_ptr<GitTarSplitter> splitter;
   const query::Sink split = [&](std::string_view bytes) -> Status {
     if (splitter == nullptr) {  // Only now, so that the queue for processes holds no memory.
-      charge = QUORATE_TRY(source_.repo.Charge(MemoryOfWriter(options_, survey_)));
-      inserter = std::make_unique<LfsInserter>(source_, survey_, NewWriterOfFormat(options_, sink));
+      charge = QUORATE_TRY(source.repo.Charge(MemoryOfWriter(options, survey)));
+      inserter = std::make_unique<LfsInserter>(source, survey, NewWriterOfFormat(options, sink));
       splitter = std::make_unique<GitTarSplitter>(*inserter);
     }
     return splitter->Write(bytes);
   };
-  QUORATE_TRY(RunGit(query::ArchiveOptions::Format::kTar, split));
+  QUORATE_TRY(RunGit(source.repo, query::ArchiveOptions::Format::kTar, split));
   return splitter != nullptr ? splitter->Finish()
                              : Error(Code::kInternal, "git archive has written nothing");
 }
 
-Status CommitArchive::RunGit(query::ArchiveOptions::Format format, const query::Sink& sink) const {
+Status CommitArchive::Plan::RunGit(query::Repo& repo, query::ArchiveOptions::Format format,
+                                   const query::Sink& sink) const {
   query::ArchiveOptions archive{
-      .format = format, .prefix = options_.folder + "/", .with_tags = survey_.may_substitute};
-  if (!options_.path.empty()) {
-    archive.pathspecs = {":(literal)" + options_.path};
+      .format = format, .prefix = options.folder + "/", .with_tags = survey.may_substitute};
+  if (!options.path.empty()) {
+    archive.pathspecs = {":(literal)" + options.path};
   }
-  return query::WriteArchive(source_.repo, options_.commit, archive, sink);
+  return query::WriteArchive(repo, options.commit, archive, sink);
 }
 
 }  // namespace quorate::service

@@ -2,6 +2,7 @@
 // (docs/using/downloads.md).
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 
@@ -28,19 +29,20 @@ class CommitArchive {
   static Result<CommitArchive> Prepare(const DownloadSource& source, CommitArchiveOptions options);
 
   // A digest of the inputs and programs from which Write() makes its bytes.
-  Result<Sha256Digest> Fingerprint() const;
+  const Sha256Digest& fingerprint() const { return fingerprint_; }
+  // Shares the work with the requests for an archive of the same fingerprint (shared_download.h).
   Status Write(const query::Sink& sink) const;
 
  private:
-  CommitArchive(const DownloadSource& source, CommitArchiveOptions options,
-                query::ArchiveSurvey survey)
-      : source_(source), options_(std::move(options)), survey_(std::move(survey)) {}
+  struct Plan;
 
-  Status RunGit(query::ArchiveOptions::Format format, const query::Sink& sink) const;
+  CommitArchive(const DownloadSource& source, std::shared_ptr<const Plan> plan,
+                const Sha256Digest& fingerprint)
+      : source_(source), plan_(std::move(plan)), fingerprint_(fingerprint) {}
 
   DownloadSource source_;
-  CommitArchiveOptions options_;
-  query::ArchiveSurvey survey_;
+  std::shared_ptr<const Plan> plan_;
+  Sha256Digest fingerprint_;
 };
 
 }  // namespace quorate::service

@@ -32,7 +32,7 @@ Status DownloadSource::StreamLfsFile(const git::LfsPointer& file, std::uint64_t 
   }
   worker.ReturnPlace();
   const auto open = [&] {
-    return LfsDownload::Open(worker.services(), repository, file.id, file.size, worker.client());
+    return LfsDownload::Open(worker.services(), *repository, file.id, file.size, worker.client());
   };
   LfsDownload download = QUORATE_TRY(worker.fiber().Await<Result<LfsDownload>>(open));
   const auto read = [&] { return download.Read(begin, end); };

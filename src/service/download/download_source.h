@@ -15,7 +15,7 @@ namespace quorate::service {
 // Belongs to the worker. The caller has the rights of a fetch.
 struct DownloadSource {
   Worker& worker;
-  cluster::Repository& repository;
+  const RepositoryHandle& repository;
   const txn::Snapshot& snapshot;
   query::Repo& repo;
 

@@ -1,4 +1,4 @@
-// PackCache: answers of `git upload-pack` that clients with the same request share.
+// PackCache: answers that clients with the same request share: the output of `git upload-pack`, and archives.
 //
 // The first request creates a spool and starts a process that fills it. Requests with the same key
 // join the spool, while the process runs and afterwards. The key must determine the answer.

@@ -194,7 +194,8 @@ Awaitable<std::span<char>> PackSpool::FreeBuffer() {
     if (by_disk && !waiting_.empty() && !disk_failed_) {
       held_up_by_disk_ += disk_->clock().Monotonic() - before;
       if (held_up_by_disk_ > kDiskTimeout) {
-        GiveUpDisk(Error(Code::kUnavailable, "the disk is slower than git upload-pack"));
+        GiveUpDisk(Error(Code::kUnavailable,
+                         "the disk is slower than the process that writes the answer"));
       }
     }
   }

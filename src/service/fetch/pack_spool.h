@@ -1,4 +1,4 @@
-// PackSpool: the output of one `git upload-pack`, for any number of clients.
+// PackSpool: the output of one `git upload-pack` or of one download, for any number of clients.
 //
 // One writer appends the output while the process runs. Every reader gets all of it from the first
 // byte on, as soon as it is there. Readers that are close to each other share the same bytes in
@@ -46,7 +46,7 @@ class PackSpool : public std::enable_shared_from_this<PackSpool> {
 
   // How the process ended.
   struct End {
-    std::optional<Error> refusal{};  // There was no process.
+    std::optional<Error> refusal{};  // There was no process, or a download has failed.
     int status = 0;                  // Its exit status, or 128 + signal.
     std::string errors{};            // Its stderr.
   };

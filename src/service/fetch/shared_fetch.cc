@@ -1,6 +1,5 @@
 #include "service/fetch/shared_fetch.h"
 
-#include <boost/asio/strand.hpp>
 #include <stop_token>
 #include <utility>
 
@@ -148,11 +147,8 @@ std::optional<std::string> SharedFetchKey(git::ProtocolVersion version, std::str
 Awaitable<void> StartSharedFetch(const Services& services, SharedFetch fetch,
                                  std::shared_ptr<PackSpool> spool) {
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
-  const std::shared_ptr<asio::io_context> context = net::ContextLife::Hold(executor);
   auto filler = std::make_shared<Filler>(services, std::move(fetch), std::move(spool));
-  asio::co_spawn(
-      asio::make_strand(*context), [filler] { return filler->Run(); },
-      [filler](const std::exception_ptr& thrown) { QUORATE_CHECK(thrown == nullptr); });
+  net::SpawnDetached(executor, [filler] { return filler->Run(); });
 }
 
 }  // namespace quorate::service

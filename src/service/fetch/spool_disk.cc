@@ -1,9 +1,20 @@
 #include "service/fetch/spool_disk.h"
 
+#include "base/bytes.h"
+#include "base/crc32c.h"
+
 namespace quorate::service {
 namespace {
 
 constexpr std::chrono::seconds kRest{60};
+constexpr std::size_t kChecksumBytes = 8;
+
+// It ends each file, because a tar has no checksum of its own.
+std::string ChecksumOf(std::string_view bytes) {
+  std::string checksum;
+  AppendBigEndian64(checksum, Crc32c(bytes));
+  return checksum;
+}
 
 }  // namespace
 
@@ -28,14 +39,17 @@ Status SpoolDisk::Write(const std::string& path, std::string_view bytes) {
   }
   const auto file = QUORATE_TRY(deps_.files.NewFile(path));
   QUORATE_TRY(file->Append(bytes));
+  QUORATE_TRY(file->Append(ChecksumOf(bytes)));
   return file->Close();
 }
 
 Result<std::string> SpoolDisk::Read(const std::string& path, std::size_t size) {
-  std::string bytes = QUORATE_TRY(deps_.files.ReadRange(path, 0, size));
-  if (bytes.size() != size) {
-    return Error(Code::kInternal, "a file of the pack cache is too short: " + path);
+  std::string bytes = QUORATE_TRY(deps_.files.ReadRange(path, 0, size + kChecksumBytes));
+  const std::string_view stored = bytes;
+  if (stored.size() < size || stored.substr(size) != ChecksumOf(stored.substr(0, size))) {
+    return Error(Code::kInternal, "a file of the pack cache is damaged: " + path);
   }
+  bytes.resize(size);
   return bytes;
 }
 

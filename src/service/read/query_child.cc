@@ -64,7 +64,18 @@ class Pipeline {
     }
   }
 
-  Awaitable<std::string_view> Read() { return children_.back()->ReadOutput(); }
+  // `git archive` writes a zip in pieces of a few bytes, and each piece would cost several changes of thread.
+  Awaitable<std::string_view> Read() {
+    constexpr std::size_t kShortBytes = 4 << 10;
+    constexpr std::chrono::milliseconds kGathering(2);
+    if (is_trickling_) {
+      asio::steady_timer pause(co_await asio::this_coro::executor, kGathering);
+      co_await pause.async_wait(asio::use_awaitable);
+    }
+    const std::string_view piece = co_await children_.back()->ReadOutput();
+    is_trickling_ = control_.gathers_output && piece.size() < kShortBytes;
+    co_return piece;
+  }
 
   Awaitable<Result<query::GitOutcome>> Finish(bool kills) {
     if (kills) {
@@ -137,6 +148,7 @@ class Pipeline {
   std::optional<asio::steady_timer> watch_timer_;  // Removing it ends the watch.
   Status checked_;
   std::string errors_;
+  bool is_trickling_ = false;
 };
 
 // Temporary files that a process reads. They exist as long as this object.
@@ -229,7 +241,11 @@ Result<query::GitOutcome> RunQueryChild(Worker& worker, objects::QuerySource& ob
     commands.push_back(git::MakeCommand(command.then, {"GIT_DIR=/nonexistent"}));
   }
   return RunProcesses(worker, std::move(commands),
-                      {.input = command.input, .feed = command.feed, .limits = limits}, output);
+                      {.input = command.input,
+                       .feed = command.feed,
+                       .limits = limits,
+                       .gathers_output = command.is_download},
+                      output);
 }
 
 }  // namespace quorate::service

@@ -19,6 +19,7 @@ struct ProcessControl {
   // Called a few times a second, and must not block. Its failure kills the processes, and is the result.
   std::function<Status()> check{};
   env::ChildLimits limits{};
+  bool gathers_output = false;  // The output may arrive some milliseconds late, in fewer pieces.
 };
 // Runs one process, or several of which each reads the output of the one before. Kills them if `output` fails, or the
 // client gives up. REQUIRES: the request has a permit for a process.

@@ -82,6 +82,15 @@ Result<std::unique_ptr<RepositoryReader>> RepositoryReader::Open(Worker& worker,
   return reader;
 }
 
+Result<std::unique_ptr<RepositoryReader>> RepositoryReader::OpenShared(Worker& worker,
+                                                                       RepositoryHandle repository,
+                                                                       txn::Snapshot snapshot) {
+  auto reader = std::make_unique<RepositoryReader>(worker, std::move(repository), ReadOptions(),
+                                                   /*hides=*/true);
+  QUORATE_TRY(reader->Adopt(std::move(snapshot)));
+  return reader;
+}
+
 Status RepositoryReader::Adopt(txn::Snapshot snapshot) {
   view_ = QUORATE_TRY(ViewOf(*repository_, std::move(snapshot)));
   if (hides_) {

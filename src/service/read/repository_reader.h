@@ -41,6 +41,10 @@ class RepositoryReader final : private query::Host {
                                                         const RequestContext& context,
                                                         RepositoryHandle repository,
                                                         const ReadOptions& options = {});
+  // Opens a reader for work that several requests share. Each of them has called Open(). The reader hides references.
+  static Result<std::unique_ptr<RepositoryReader>> OpenShared(Worker& worker,
+                                                              RepositoryHandle repository,
+                                                              txn::Snapshot snapshot);
   RepositoryReader(Worker& worker, RepositoryHandle repository, const ReadOptions& options,
                    bool hides);
 

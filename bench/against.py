@@ -90,6 +90,22 @@ def first_pushes(bench: Bench, new: pathlib.Path, old: pathlib.Path, folder: pat
     row(bench, "first push to a sleeping repository, 3 nodes: p50", a, b, "us", False)
 
 
+def rest_row(bench: Bench, new: pathlib.Path, old: pathlib.Path, folder: pathlib.Path, seconds: float) -> None:
+    """Both clusters run at the same time, with 16 open repositories each."""
+    with contextlib.ExitStack() as stack:
+        clusters = [Cluster(new, folder / "new"), Cluster(old, folder / "old")]
+        for cluster in clusters:
+            stack.callback(cluster.stop)
+            cluster.start()
+            cluster.create_all("rest", 16)
+            bench.run(cluster, "push", prefix="rest", connections=16, repositories=16, operations=1, prebuilt=1, seconds=60, tag=bench.new_tag())
+        time.sleep(1.5 * seconds)  # A node checks its replicas a minute after its start.
+        before = [cluster.cpu_seconds() for cluster in clusters]
+        time.sleep(seconds)
+        ours, theirs = ((cluster.cpu_seconds() - was) / seconds * 1000 for cluster, was in zip(clusters, before, strict=True))
+    bench.row("CPU of three nodes at rest, against the earlier build", f"{ours / theirs:.2f}x", "", f"{ours:.1f} / {theirs:.1f} ms a second")
+
+
 def compare_builds(bench: Bench, new: Quorate, old: Quorate, only: set[str], folder: pathlib.Path, megabytes: int) -> None:
     if not only or "push" in only:
         pushes(bench, new, old)

@@ -61,7 +61,8 @@ def many_connections(bench: Bench, single: Quorate, cluster: Cluster) -> None:
     bench.row("small pushes through all nodes, 16 connections", f"{value:.2f}x", ">= 0.4x",
               f"{middle(ours, 'rate'):.0f}/s / {middle(alone, 'rate'):.0f}/s", value >= 0.4)
     cost, cost_alone = (statistics.median(result["cpu_seconds"] / result["operations"] * 1000 for result in results) for results in (ours, alone))
-    bench.row("CPU per small push, all nodes together", f"{cost:.2f} ms", "", f"{cost:.2f} ms / {cost_alone:.2f} ms")
+    bench.row("CPU per small push, all nodes together", f"{cost / cost_alone:.2f}x", "<= 2x", f"{cost:.2f} ms / {cost_alone:.2f} ms",
+              cost / cost_alone <= 2)
 
 
 def syncs(bench: Bench, single: Quorate, cluster: Cluster) -> None:

@@ -18,7 +18,7 @@ import time
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "test"))
 
-from against import compare_builds, first_pushes
+from against import compare_builds, first_pushes, rest_row
 from branch_writers import shared_branch_row
 from churn import churn_rows
 from day import day_rows
@@ -45,6 +45,7 @@ from rules import rule_rows
 from scale import scale_rows
 from servers import HttpBackend, Quorate, Server, git
 from upkeep import clones_at_once, many_pushes, many_repositories, push_and_clone
+from width import width_rows
 from writes import write_rows
 
 from access import access_rows
@@ -53,10 +54,10 @@ from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
          "replicas", "backup", "forks", "pruning", "access", "rules", "own", "day", "fleet", "queries", "lfs", "fairness", "large",
-         "jobs", "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million")
+         "jobs", "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million", "width")
 PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "rules", "queries", "lfs", "fairness", "large", "jobs",
-                          "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million"}
-PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster")
+                          "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million", "width"}
+PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster", "rest")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20,
          "files": 1000, "commits": 1200, "job_pushes": 40, "cycles": 200, "scale": 300}
@@ -277,6 +278,9 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
         if part in arguments.only:
             paced_rows(bench, binary, folder.resolve() / part, servers, arguments.repository.resolve(), arguments.revision,
                        clustered=part == "paced3", quick=arguments.quick)
+    if "width" in arguments.only:
+        width_rows(bench, binary.resolve(), folder.resolve() / "width", servers, arguments.repository.resolve(), arguments.revision,
+                   steps=2 if arguments.quick else 40)
     if "trips" in arguments.only:
         round_trip_rows(bench, binary, folder / "trips", servers)
     if "scale" in arguments.only:
@@ -325,7 +329,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--build", type=pathlib.Path, required=True, help="build folder with quorate and quorate-load")
     parser.add_argument("--binary", type=pathlib.Path, help="measure this quorate program instead of the one in the build folder")
     parser.add_argument("--against", type=pathlib.Path, metavar="BINARY",
-                        help="compare with this earlier build of quorate instead (parts: push, lsrefs, fetch, and on request wake, cluster)")
+                        help="compare with this earlier build of quorate instead (parts: push, lsrefs, fetch, and on request wake, cluster, rest)")
     parser.add_argument("--gitea", type=pathlib.Path, metavar="PROGRAM", help="a gitea program with SQLite (part: gitea)")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--seconds", type=float, default=4)
@@ -344,7 +348,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--sleeping", type=int, default=10_000, help="repositories that nobody uses")
     parser.add_argument("--many", type=int, default=50_000, help="repositories with which a node starts and is replaced")
     parser.add_argument("--repository", type=pathlib.Path, metavar="FOLDER",
-                        help="a repository to push and clone (parts: own, day, writes, paced, paced3, gitea, queries, large, jobs)")
+                        help="a repository to push and clone (parts: own, day, writes, paced, paced3, gitea, queries, width, large, jobs)")
     parser.add_argument("--revision", default="HEAD", help="the last commit of that repository to use")
     parser.add_argument("--files", type=int, default=300_000, help="of the monorepo that is generated without --repository")
     parser.add_argument("--commits", type=int, default=100_000, help="of that monorepo")
@@ -366,8 +370,8 @@ def parse_arguments() -> argparse.Namespace:
     for name in arguments.only:
         if name not in known:
             parser.error(f"--only: there is no part '{name}' here; there are {', '.join(known)}")
-    if arguments.only & {"own", "day", "writes", "paced", "paced3", "queries"} and not arguments.repository:
-        parser.error("--only own, day, writes, paced, paced3, queries: name the repository with --repository FOLDER")
+    if arguments.only & {"own", "day", "writes", "paced", "paced3", "queries", "width"} and not arguments.repository:
+        parser.error("--only own, day, writes, paced, paced3, queries, width: name the repository with --repository FOLDER")
     if (arguments.gitea or "gitea" in arguments.only) and not (arguments.repository and arguments.gitea and os.access(arguments.gitea, os.X_OK)):
         parser.error("the part gitea needs --gitea PROGRAM and --repository FOLDER")
     if arguments.against and not os.access(arguments.against, os.X_OK):
@@ -399,6 +403,8 @@ def main() -> None:
             compare_builds(bench, new, old, arguments.only, folder, arguments.clone_megabytes)
             if "wake" in arguments.only:
                 first_pushes(bench, binary, arguments.against.resolve(), folder / "wake")
+            if "rest" in arguments.only:
+                rest_row(bench, binary, arguments.against.resolve(), folder / "rest", seconds=1 if arguments.quick else 60)
             if "cluster" in arguments.only:
                 gap_rows(bench, binary, arguments.against.resolve(), folder / "gaps", arguments.failovers)
                 slow_disk_rows(bench, binary, folder / "slow", arguments.against.resolve())

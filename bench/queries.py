@@ -33,12 +33,12 @@ class Query:
 
 
 class Storage:
-    def __init__(self, binary: pathlib.Path, folder: pathlib.Path) -> None:
+    def __init__(self, binary: pathlib.Path, folder: pathlib.Path, config: str = "") -> None:
         folder.mkdir(parents=True)
         (folder / "token").touch(mode=0o600)
         (folder / "token").write_text(TOKEN)
         self.port = Port()
-        config = f'[gitlab]\nlisten = "{self.port.address}"\ntoken_file = "{folder / "token"}"\n'
+        config += f'[gitlab]\nlisten = "{self.port.address}"\ntoken_file = "{folder / "token"}"\n'
         self.server = Quorate(binary, folder, config=config + f'url = "{start_rails()}"\nsecret_file = "{folder / "token"}"\n')
         self.client = GrpcClient(self.port.number, TOKEN)
 

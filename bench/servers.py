@@ -68,7 +68,8 @@ class Server:
     def cpu_seconds(self) -> float:
         """Of the process and of all children that it has waited for."""
         fields = pathlib.Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
-        return sum(int(field) for field in fields[11:15]) / TICKS
+        own = time.clock_gettime(~self.process.pid << 3 | 2)  # The clock of clock_getcpuclockid(3) is exact, unlike those fields.
+        return own + sum(int(field) for field in fields[13:15]) / TICKS
 
     def resident_bytes(self) -> int:
         for line in pathlib.Path(f"/proc/{self.process.pid}/status").read_text().splitlines():

@@ -84,7 +84,9 @@ class AccessTable {
   // CheckCurrent() fails after this monotonic time, whatever Confirm() has said.
   void ExpireAt(std::chrono::nanoseconds time) { expires_at_.store(time); }
   // This node has just heard that its replica of the meta partition is current.
-  void Confirm() { confirmed_.store(clock_.Monotonic()); }
+  void Confirm() { ConfirmAt(clock_.Monotonic()); }
+  // The replica was current at this monotonic time.
+  void ConfirmAt(std::chrono::nanoseconds time);
   // kUnavailable: the last Confirm() is more than five minutes old, or there was none since the
   // start. The table may then lack any change, even the first user.
   Status CheckCurrent() const;
@@ -183,6 +185,8 @@ class AccessTable {
   std::vector<Token> Tokens() const;  // In no particular order.
   std::vector<Token> TokensOf(std::string_view user) const;
   std::map<std::string, Webhook> Webhooks() const;
+  // A number that changes whenever Webhooks() or Scripts() does. Takes no lock.
+  std::uint64_t hook_changes() const { return hook_changes_; }
   // The latest `created_unix_micros` of any webhook or script, or 0.
   std::int64_t NewestHookTime() const;
   // The greatest epoch of any webhook or script that this table has had. Returns nullopt if it never had one. Takes no lock.
@@ -269,6 +273,7 @@ class AccessTable {
   std::atomic<std::chrono::nanoseconds> expires_at_{std::chrono::nanoseconds::max()};
   std::atomic<bool> has_mirrors_{false};
   std::atomic<bool> had_hooks_{false};
+  std::atomic<std::uint64_t> hook_changes_{0};
   std::atomic<std::uint64_t> hook_epoch_{0};
 
   mutable Mutex mutex_;  // Guards what follows.

@@ -43,6 +43,12 @@ Status AccessTable::CheckCurrent() const {
   return Ok();
 }
 
+void AccessTable::ConfirmAt(std::chrono::nanoseconds time) {
+  std::chrono::nanoseconds known = confirmed_.load();
+  while ((known == kNever || known < time) && !confirmed_.compare_exchange_weak(known, time)) {
+  }
+}
+
 std::optional<std::chrono::nanoseconds> AccessTable::confirmed_at() const {
   const std::chrono::nanoseconds confirmed = confirmed_.load();
   return confirmed == kNever ? std::nullopt : std::optional(confirmed);

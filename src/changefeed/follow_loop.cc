@@ -16,6 +16,7 @@ namespace quorate::changefeed {
 namespace {
 
 constexpr std::chrono::seconds kPeriod(1);
+constexpr std::chrono::seconds kPeriodAtRest(5);
 constexpr std::int64_t kPauseAfterError = 5;  // Seconds.
 constexpr std::size_t kOpenedAtOnce = 10;
 constexpr std::chrono::seconds kOpeningTimeout(2);
@@ -38,7 +39,7 @@ bool IsRoutine(Code code) {
 }  // namespace
 
 FollowLoop::FollowLoop(Follower& follower, const Deps& deps, const TaskLimits& limits)
-    : follower_(follower), deps_(deps), strand_(deps.pool.NewStrand()), queues_(limits) {
+    : follower_(follower), deps_(deps), rounds_(deps.tasks), queues_(limits) {
 }
 
 FollowLoop::~FollowLoop() {
@@ -46,22 +47,16 @@ FollowLoop::~FollowLoop() {
 }
 
 void FollowLoop::Start() {
-  ++tasks_;
-  strand_->Post([this] {
-    Poll();
-    --tasks_;
-  });
+  rounds_.Add(deps_.name, {.period = kPeriod, .first = {}, .at_rest = kPeriodAtRest},
+              [this] { Poll(); });
+  rounds_.Start();
 }
 
 void FollowLoop::Stop() {
   if (stopping_.exchange(true)) {
     return;
   }
-  ++tasks_;
-  strand_->Post([this] {
-    timer_.reset();
-    --tasks_;
-  });
+  rounds_.Stop();
   env::RetryUntil({.pause = std::chrono::milliseconds(5)}, [this] { return tasks_ == 0; });
 }
 
@@ -70,9 +65,18 @@ void FollowLoop::Poll() {
     return;
   }
   if (const Status begun = CatchExceptions([this] { return BeginRound(); }); !begun) {
-    deps_.logger.Fail("cannot look for changes", {{"reason", begun.error().message()}});
+    deps_.tasks.logger.Fail("cannot look for changes", {{"reason", begun.error().message()}});
   }
-  timer_ = deps_.timers.After(kPeriod, *strand_, [this] { Poll(); });
+  rounds_.rest().DisturbIf(follows_ && HasWorkSoon());
+}
+
+// A pause that ends before the next round at rest counts as work, so that no retry is late.
+bool FollowLoop::HasWorkSoon() {
+  const std::int64_t soon = Now() + kPeriodAtRest.count();
+  const MutexLock lock(mutex_);
+  return !to_open_.empty() || std::ranges::any_of(progress_, [soon](const auto& entry) {
+    return entry.second.unfinished && entry.second.at.next_unix <= soon;
+  });
 }
 
 Status FollowLoop::BeginRound() {
@@ -199,7 +203,7 @@ void FollowLoop::Begin(const Work& work, Progress& progress, bool led) {
 
 void FollowLoop::StartWaiting() {
   while (ReceiverQueues::Task task = queues_.Next()) {
-    deps_.pool.Post(std::move(task));
+    deps_.tasks.pool.Post(std::move(task));
   }
 }
 
@@ -214,10 +218,11 @@ void FollowLoop::Finish(const Work& work, const Result<FollowProgress>& done, bo
     after.failure.clear();
   } else if (!IsRoutine(done.error().code()) && after.failure != done.error().message()) {
     after.failure = done.error().message();
-    deps_.logger.Warn("cannot follow the changes of a repository",
-                      {{"repository", deps_.metadata.catalog.FindName(work.first).value_or("")},
-                       {"follower", work.second},
-                       {"reason", after.failure}});
+    deps_.tasks.logger.Warn(
+        "cannot follow the changes of a repository",
+        {{"repository", deps_.metadata.catalog.FindName(work.first).value_or("")},
+         {"follower", work.second},
+         {"reason", after.failure}});
   }
 }
 

@@ -20,6 +20,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -27,11 +28,9 @@
 #include "base/mutex.h"
 #include "base/result.h"
 #include "changefeed/receiver_queues.h"
+#include "cluster/common/periodic_tasks.h"
 #include "cluster/metadata.h"
 #include "cluster/repository_manager.h"
-#include "env/clock.h"
-#include "env/logger.h"
-#include "env/strand.h"
 
 namespace quorate::changefeed {
 
@@ -70,9 +69,8 @@ class FollowLoop {
   struct Deps {
     const cluster::Metadata& metadata;
     cluster::RepositoryManager& repositories;
-    env::StrandPool& pool;  // May block.
-    env::Timers& timers;
-    env::Logger& logger;
+    cluster::PeriodicTasks::Deps tasks;  // Its pool may block.
+    std::string_view name;               // The name of the task in the metrics.
   };
   // The rounds need a thread too, so the pool should have one more than `limits.total`.
   FollowLoop(Follower& follower, const Deps& deps, const TaskLimits& limits = {});
@@ -101,6 +99,7 @@ class FollowLoop {
   };
 
   void Poll();
+  bool HasWorkSoon();
   Status BeginRound();
   std::vector<std::string> NamesFor(PartitionId partition) const;
   void FindAll(const std::function<bool(const std::string& name)>& wanted);
@@ -122,12 +121,11 @@ class FollowLoop {
 
   Follower& follower_;
   const Deps deps_;
-  const std::unique_ptr<env::Strand> strand_;
+  cluster::PeriodicTasks rounds_;
   std::atomic<bool> stopping_{false};
   std::atomic<int> tasks_{0};
 
-  // Used on strand_ alone.
-  std::unique_ptr<env::Timer> timer_;
+  // Only the rounds use these members.
   bool follows_ = false;           // What Prepare() returned.
   std::set<PartitionId> to_open_;  // What FindAll() has found.
   std::uint64_t closed_cursor_ = 0;

@@ -43,9 +43,8 @@ class FollowLoopTest : public ::testing::Test, public Follower {
     FollowLoop loop(*this,
                     {.metadata = world_.node->metadata(),
                      .repositories = world_.node->repositories(),
-                     .pool = pool_,
-                     .timers = world_.timers,
-                     .logger = world_.logger},
+                     .tasks = world_.node->TasksOn(pool_),
+                     .name = "follow"},
                     {.total = 2, .per_receiver = 1});
     loop.Start();
     int minutes = 0;

@@ -29,6 +29,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     common/repository.h
     common/repository_identity.h
     common/reserve_turn.h
+    common/rest.h
     common/signed_tickets.h
     common/storage.h
     common/sweep_pace.h
@@ -400,6 +401,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     cluster_rename_test.cc
     cluster_replicas_test.cc
     cluster_reserve_test.cc
+    cluster_rest_test.cc
     cluster_sleep_test.cc
     cluster_status_test.cc
     cluster_summary_test.cc

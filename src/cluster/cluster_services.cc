@@ -39,7 +39,8 @@ ClusterServices::ClusterServices(Base base, Network network, Local local)
                .self = self_,
                .probe_port = base_.options.probe_port,
                .in_leader_zone = IsInLeaderZone(base_.options),
-               .read_replica = is_read_replica_}),
+               .read_replica = is_read_replica_,
+               .catalog_quiesced_at = [this] { return FindCatalogQuiesced(); }}),
       lagging_({.self = self_,
                 .clock = base_.env.clock,
                 .guard = base_.guard,
@@ -304,39 +305,61 @@ void ClusterServices::RegisterCalls() {
 void ClusterServices::AddTasks() {
   using namespace std::chrono_literals;
   const PeriodicTasks::Schedule round{.period = base_.options.sync_interval};
-  const PeriodicTasks::Schedule soon{.period =
-                                         std::min<std::chrono::nanoseconds>(round.period, 1s)};
-  watching_.Add("end_if_disk_hangs", {DiskStallDetector::kPeriod}, [this] { EndIfDiskHangs(); });
-  watching_.Add("follow_delays", {txn::Pace::kPeriod}, [this] { FollowDelays(); });
-  watching_.Add("ask_health", {10 * DiskStallDetector::kPeriod}, [this] { health_.AskOthers(); });
+  const PeriodicTasks::Schedule soon{.period = std::min<std::chrono::nanoseconds>(round.period, 1s),
+                                     .at_rest = round.period};
+  const PeriodicTasks::Schedule second{.period = 1s, .at_rest = round.period};
+  const PeriodicTasks::Schedule half_second{.period = 500ms, .at_rest = round.period};
+  const PeriodicTasks::Schedule tick{.period = 100ms, .first = 0ms, .at_rest = round.period};
+  watching_.Add("end_if_disk_hangs", tick, [this] { EndIfDiskHangs(); });
+  watching_.Add("follow_delays", tick, [this] { FollowDelays(); });
+  watching_.Add("ask_health", {1s}, [this] {
+    ConfirmCatalog();
+    StayAwakeIfUnwell();
+    health_.AskOthers(base_.env.rest->resting());
+  });
 
   WatchContact();
-  polling_.Add("answer_removed_replicas", {.period = 100ms, .first = 0ms},
-               [this] { gc_.AnswerQuestions(); });
-  polling_.Add("check_health", {.period = 100ms, .first = 0ms}, [this] { health_.Poll(); });
-  polling_.Add("publish_ports", {1s}, [this] { PublishPorts(); });
-  polling_.Add("heed_refusals", {1s}, [this] { network_.joiner.HeedRefusals(); });
-  polling_.Add("give_up_if_removed", {1s}, [this] { GiveUpIfRemoved(); });
+  // A read replica confirms its contact twice a second.
+  const PeriodicTasks::Schedule contact{
+      .period = 100ms, .first = 0ms, .at_rest = absence_ ? 100ms : 1000ms};
+  watching_.Add("check_contact", contact, [this] {
+    if (absence_) {
+      absence_->Poll(ReachesLeader());
+    } else {
+      contact_.Note(ReachesLeader());
+    }
+  });
+  polling_.Add("answer_removed_replicas", tick, [this] { gc_.AnswerQuestions(); });
+  polling_.Add("check_health", tick, [this] { health_.Poll(); });
+  polling_.Add("publish_ports", second, [this] { PublishPorts(); });
+  polling_.Add("heed_refusals", second, [this] { network_.joiner.HeedRefusals(); });
+  polling_.Add("give_up_if_removed", second, [this] { GiveUpIfRemoved(); });
   polling_.Add("ask_capacity", {.period = 10s, .first = 1s}, [this] { capacity_.AskOthers(); });
 
-  placing_.Add("remove_former_nodes", {500ms}, [this] {
+  placing_.Add("remove_former_nodes", half_second, [this] {
     return network_.joiner.RemoveFormerNodes(
         [this](NodeId node) { return commands_.RemoveNode(node); });
   });
-  placing_.Add("place_members", {500ms}, [this] { placement_.PlaceMembers(); });
+  placing_.Add("place_members", half_second, [this] { placement_.PlaceMembers(); });
   placing_.Add("forget_deleted_groups", {1min}, [this] { placement_.ForgetExpired(); });
-  waking_.Add("wake_groups", {500ms}, [this] { waker_.Poll(); });
-  catching_up_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] { readiness_.Poll(); });
-  catching_up_.Add("take_over", {500ms},
+  waking_.Add("wake_groups", half_second, [this] { waker_.Poll(); });
+  catching_up_.Add("arrive", {.period = 100ms, .first = 0ms}, [this] {
+    base_.env.rest->Disturb();
+    readiness_.Poll();
+    if (readiness_.is_complete()) {
+      catching_up_.End("arrive");
+    }
+  });
+  catching_up_.Add("take_over", half_second,
                    [this] { return takeover_.Poll(readiness_.is_complete()); });
-  evicting_.Add("close_surplus", {500ms}, [this] { hibernation_.Evict(); });
+  evicting_.Add("close_surplus", half_second, [this] { hibernation_.Evict(); });
   announcing_.Add("announce", {.period = round.period, .first = 0ms},
                   [this] { return Announce(); });
   repairing_.Add("compare_histories", round, [this] { comparison_.Poll(); });
   repairing_.Add("shrink_replicas", round, [this] { shrinker_.Poll(); });
   repairing_.Add("repair_replicas", soon, [this] { return repair_.Poll(); });
   discarding_.Add("erase_missed_purges", round, [this] { return missed_purges_.Poll(); });
-  discarding_.Add("check_recovery", {.period = soon.period, .first = 0ms},
+  discarding_.Add("check_recovery", {.period = soon.period, .first = 0ms, .at_rest = round.period},
                   [this] { return recovery_check_.Poll(); });
   discarding_.Add("drop_set_aside", {.period = round.period, .first = 0ms}, [this] {
     if (!base_.recovery.held()) {  // Its plan may choose a former replica.
@@ -381,13 +404,36 @@ void ClusterServices::WatchContact() {
     };
     absence_.emplace(AbsenceWatch::Deps{base_.env.clock, local_.access, contact_, barrier});
   }
-  watching_.Add("check_contact", {.period = std::chrono::milliseconds(100), .first = {}}, [this] {
-    if (absence_) {
-      absence_->Poll(ReachesLeader());
-    } else {
-      contact_.Note(ReachesLeader());
-    }
-  });
+}
+
+Lsn ClusterServices::FindCatalogQuiesced() const {
+  const std::shared_ptr<Partition> meta = base_.registry.Find(kMetaPartition);
+  return meta == nullptr ? Lsn{} : meta->quiesced_at().value_or(Lsn{});
+}
+
+// An entry is committed only after most voters have acknowledged it, so the catalog was current when no voter had.
+void ClusterServices::ConfirmCatalog() {
+  const Lsn last = FindCatalogQuiesced();
+  if (last == Lsn{} || is_read_replica_) {
+    return;
+  }
+  const std::vector<NodeId> others = NodesBut(self_, local_.meta.members().voters, {});
+  if (const auto confirmed = health_.table().FindCatalogUnchanged(others, last)) {
+    local_.access.ConfirmAt(*confirmed);
+  }
+}
+
+// Leaders and replicas move when a node is lost, is unfit, or changes its fitness.
+void ClusterServices::StayAwakeIfUnwell() {
+  std::vector<Fitness> fitness = {health_.Here().fitness()};
+  bool reaches_all = true;
+  for (const peer::PeerState& peer : network_.links.Peers()) {
+    reaches_all = reaches_all && peer.alive;
+    fitness.push_back(health_.table().FitnessOf(peer.node));
+  }
+  const bool changed = std::exchange(fitness_of_nodes_, fitness) != fitness;
+  base_.env.rest->DisturbIf(changed || !reaches_all ||
+                            std::ranges::contains(fitness, Fitness::kUnfit));
 }
 
 void ClusterServices::Start() {

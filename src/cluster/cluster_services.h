@@ -153,6 +153,9 @@ class ClusterServices {
   void RegisterCalls();
   void AddTasks();
   void WatchContact();
+  Lsn FindCatalogQuiesced() const;
+  void ConfirmCatalog();
+  void StayAwakeIfUnwell();
   void EndIfDiskHangs();
   void FollowDelays();
   void PublishPorts();
@@ -171,6 +174,7 @@ class ClusterServices {
 
   CheckpointSource checkpoints_;
   NodeHealth health_;
+  std::vector<Fitness> fitness_of_nodes_;  // Only StayAwakeIfUnwell() uses it.
   LaggingReplicas lagging_;
   ReplicaProvisioner provisioner_;
   GroupSurvey survey_;

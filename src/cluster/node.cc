@@ -30,6 +30,11 @@ void Node::Impl::UseVersion(std::uint32_t version) {
 // docs/reference/metrics.md lists the names.
 void Node::Impl::StartTasks() {
   const PeriodicTasks::Schedule round{.period = options_.sync_interval};
+  const PeriodicTasks::Schedule second{.period = std::chrono::seconds(1), .at_rest = round.period};
+  const PeriodicTasks::Schedule second_from_start{
+      .period = second.period, .first = {}, .at_rest = round.period};
+  // Without a disturbance, the tasks of this period only confirm what they know.
+  const std::chrono::nanoseconds rarely = 6 * round.period;
   if (others_ != nullptr) {
     local_tasks_.Add("drop_strays", round, [this] { DropStraysLater(); });
   }
@@ -43,29 +48,35 @@ void Node::Impl::StartTasks() {
       static_cast<void>(partition->SweepLfsFiles());  // The next round tries again.
     }
   });
-  local_tasks_.Add("choose_repack", round,
-                   [this] { housekeeping_->Poll(repositories_->OpenPartitions()); });
-  local_tasks_.Add("continue_upkeep", {std::chrono::seconds(1)}, [this] {
+  const auto choose_repack = [this] {
+    housekeeping_->Poll(repositories_->OpenPartitions());
+    env_.rest->DisturbIf(housekeeping_->has_backlog());
+  };
+  local_tasks_.Add("choose_repack", round, choose_repack);
+  local_tasks_.Add("continue_upkeep", second, [this, choose_repack] {
     if (housekeeping_->has_backlog()) {
-      housekeeping_->Poll(repositories_->OpenPartitions());
+      choose_repack();
     }
   });
-  local_tasks_.Add("watch_clock", {.period = std::chrono::seconds(1), .first = {}},
-                   [this] { WatchClock(); });
-  local_tasks_.Add("update_metrics", round, [this] { UpdateAllMetrics(); });
+  local_tasks_.Add("watch_clock", second_from_start, [this] { WatchClock(); });
+  local_tasks_.Add("update_metrics", {.period = round.period, .at_rest = rarely},
+                   [this] { UpdateAllMetrics(); });
   local_tasks_.Add("confirm_access", round, [this] { ConfirmAccess(); });
   if (stale_reads_ != nullptr) {
-    local_tasks_.Add("note_contacts", {std::chrono::seconds(1)}, [this] { return NoteContacts(); });
+    local_tasks_.Add(
+        "note_contacts",
+        options_.stale_reads.count() > 0 ? PeriodicTasks::Schedule{second.period} : second,
+        [this] { return NoteContacts(); });
   }
   local_tasks_.Add("mark_volumes", round, [this] { MarkVolumes(); });
-  local_tasks_.Add("mark_other_nodes", {std::chrono::seconds(1)}, [this] {
+  local_tasks_.Add("mark_other_nodes", second, [this] {
     if (NoteOthersInMarks()) {
       MarkVolumes();
     }
   });
   local_tasks_.Start();
 
-  meta_tasks_.Add("count_running_time", {.period = std::chrono::seconds(1), .first = {}},
+  meta_tasks_.Add("count_running_time", second_from_start,
                   [this] { return running_time_->Poll(); });
   meta_tasks_.Add("raise_version", {.period = round.period, .first = {}},
                   [this] { return finalizer_->Poll(); });
@@ -74,31 +85,28 @@ void Node::Impl::StartTasks() {
     const std::vector<std::string> uses = access_.TakeFirstUses();
     return uses.empty() ? Ok() : metadata_->ChangeAccess("quorate").NoteUses(uses);
   });
-  meta_tasks_.Add("sum_usage", {.period = std::chrono::seconds(1), .first = {}},
-                  [this] { quotas_->Poll(); });
+  meta_tasks_.Add("sum_usage", second_from_start, [this] { quotas_->Poll(); });
   meta_tasks_.Start();
 
   // A node that has just started has more urgent things to read.
   const std::chrono::nanoseconds first_scan =
       std::min<std::chrono::microseconds>(std::chrono::minutes(1), options_.scrub_interval);
-  scanning_.Add("scrub", {.period = std::chrono::seconds(1), .first = first_scan},
+  scanning_.Add("scrub", {.period = second.period, .first = first_scan, .at_rest = round.period},
                 [this] { return scrubber_->Scan(); });
-  scanning_.Add("sweep_leftovers", {std::chrono::seconds(1)}, [this] { return leftovers_->Run(); });
-  scanning_.Add("scrub_families", {std::chrono::seconds(1)},
-                [this] { return scrubber_->ScanFamilies(); });
-  scanning_.Add("compare_lfs_files", {std::chrono::seconds(1)},
-                [this] { lfs_inventory_.Continue(repositories_->OpenPartitions()); });
-  scanning_.Add("count_groups", {std::chrono::seconds(1)}, [this] {
+  scanning_.Add("sweep_leftovers", second, [this] { return leftovers_->Run(); });
+  scanning_.Add("scrub_families", second, [this] { return scrubber_->ScanFamilies(); });
+  scanning_.Add("compare_lfs_files", second, [this] {
+    env_.rest->DisturbIf(lfs_inventory_.Continue(repositories_->OpenPartitions()));
+  });
+  scanning_.Add("count_groups", {.period = second.period, .at_rest = rarely}, [this] {
     census_->Poll();
     if (others_ != nullptr) {
       others_->services().creators().SetCounts(census_->CountVoters());
     }
   });
   scanning_.Start();
-  confirming_.Add("confirm_damage", {std::chrono::seconds(1)},
-                  [this] { return scrubber_->Confirm(); });
-  confirming_.Add("examine_replicas", {std::chrono::seconds(1)},
-                  [this] { return scrubber_->Examine(); });
+  confirming_.Add("confirm_damage", second, [this] { return scrubber_->Confirm(); });
+  confirming_.Add("examine_replicas", second, [this] { return scrubber_->Examine(); });
   confirming_.Start();
   sweeping_.Add("find_prunable", round, [this] {
     released_packs_->Poll(*repositories_);
@@ -148,7 +156,13 @@ void Node::Impl::UpdateAllMetrics() {
   scrubber_->UpdateMetrics();
 }
 
+// A read would wake the catalog's group on all nodes. While that group is quiesced, the health reports confirm the catalog.
 void Node::Impl::ConfirmAccess() {
+  const std::optional<std::chrono::nanoseconds> confirmed = access_.confirmed_at();
+  if (meta_->quiesced_at() && confirmed &&
+      env_.clock.Monotonic() - *confirmed < options_.sync_interval * 3 / 2) {
+    return;
+  }
   meta_->transactions().ReadSnapshot([this](const Result<txn::Snapshot>& current) {
     if (current) {
       access_.Confirm();
@@ -252,6 +266,10 @@ ArchiveLink& Node::archive_link() const {
 
 ArchiveWait& Node::archive_wait() const {
   return *impl_->archive_wait_;
+}
+
+PeriodicTasks::Deps Node::TasksOn(env::StrandPool& pool) const {
+  return impl_->env_.TasksOn(pool);
 }
 
 ClusterAdmin Node::admin() const {

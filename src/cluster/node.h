@@ -47,6 +47,8 @@ class Node {
   ArchiveLink& archive_link() const;
   ArchiveWait& archive_wait() const;
   ClusterAdmin admin() const;
+  // Returns the dependencies for background work that shares the rhythm and the rest of this node.
+  PeriodicTasks::Deps TasksOn(env::StrandPool& pool) const;
   // Returns a directory for rendered views, which is emptied when the node opens.
   std::string views_directory() const;
 

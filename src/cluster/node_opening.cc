@@ -305,6 +305,7 @@ Status Node::Impl::StartMeta() {
        .registry = &registry_,
        .on_keys =
            [this](Lsn lsn, const std::vector<txn::KeyUpdate>& updates) {
+             env_.rest->Disturb();
              // First, because the table understands the former name of a repository, but not its future one.
              access_.OnKeys(lsn, updates);
              catalog_->OnKeys(lsn, updates);
@@ -393,7 +394,11 @@ Status Node::Impl::OpenRepositories() {
       .log_mode = options_.log_mode,
       .objects = options_.objects,
       .transactions = TransactionOptionsOfRepositories(),
-      .on_appended = [this](std::size_t bytes) { syncer_->NoteAppended(bytes); },
+      .on_appended =
+          [this](std::size_t bytes) {
+            env_.rest->Disturb();
+            syncer_->NoteAppended(bytes);
+          },
       .spare_bytes = [this] { return guard_.Spare(); },
       .spare_bytes_in_need = [this] { return guard_.LastSpareInNeed(); },
       .byte_limits = [this](PartitionId id) { return quotas_->LimitsOf(id); },
@@ -413,7 +418,11 @@ Status Node::Impl::OpenRepositories() {
           .open_max = options_.open_partitions_max,
           .openings_max = options_.openings_max,
           .newest_hook = [this] { return access_.NewestHookTime(); },
-          .on_changed = [this](PartitionId id) { changed_->Add(id); },
+          .on_changed =
+              [this](PartitionId id) {
+                changed_->Add(id);
+                env_.rest->Disturb();
+              },
           .on_leaving = [this](PartitionId id) { released_packs_->NoteLeaving(id); },
           .on_replaced = [this] { MarkVolumes(); },
           .choose_members =

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <tuple>
 #include <utility>
@@ -26,8 +27,16 @@ using std::chrono::milliseconds;
 constexpr milliseconds kReportTimeout(10000);  // No message passes before its answer.
 constexpr milliseconds kRollbackReportTimeout(2000);
 constexpr milliseconds kHandOverMax(2000);
+constexpr milliseconds kDisksWatchedAtRest(2000);
 constexpr int kAsksPerWarning = 20;
 constexpr int kQuiescedTicksAtOnce = 30;
+
+// Nodes make these calls periodically, and the calls leave no work for the tasks of their receiver.
+constexpr std::array kCallsAtRest = {internal::kReportHealth,      internal::kWritten,
+                                     internal::kQuiesce,           internal::kFreeSpace,
+                                     internal::kVersion,           internal::kReportUsage,
+                                     internal::kRunMirrors,        internal::kSurveyGroups,
+                                     internal::kListChangedGroups, internal::kCompareHistories};
 
 }  // namespace
 
@@ -130,8 +139,11 @@ Status OtherNodes::CheckForLostWrites() {
 
 Status OtherNodes::Connect(peer::Identity& self) {
   peer::Handlers handlers{
-      .on_message = [this](NodeId from,
-                           const std::string& bytes) { router_.OnMessage(from, bytes); },
+      .on_message =
+          [this](NodeId from, const std::string& bytes) {
+            env_.rest->Disturb();
+            router_.OnMessage(from, bytes);
+          },
       .on_call =
           [this](const peer::Identity& from, std::string_view method, std::string request,
                  Respond respond) { OnCall(from, method, std::move(request), std::move(respond)); },
@@ -163,7 +175,8 @@ Status OtherNodes::Connect(peer::Identity& self) {
 
 void OtherNodes::StartTasks() {
   using namespace std::chrono_literals;
-  const PeriodicTasks::Schedule tick{.period = txn::Pace::kPeriod, .first = 0ms};
+  const PeriodicTasks::Schedule tick{
+      .period = txn::Pace::kPeriod, .first = 0ms, .at_rest = base_.options.sync_interval};
   ticking_.Add("tick", tick, [this] {
     for (const std::shared_ptr<Partition>& partition : base_.registry.ListTicking()) {
       partition->Tick();
@@ -176,15 +189,24 @@ void OtherNodes::StartTasks() {
   });
   ticking_.Add("report_writes", tick, [this] { ReportWrites(); });
   ticking_.Add("find_detours", tick, [this] { detours_->Tick(); });
-  ticking_.Add("find_addresses", {1s}, [this] { addresses_->Search(); });
-  watching_.Add("watch_disk", {.period = DiskStallDetector::kPeriod, .first = 0ms}, [this] {
-    disk_stalls_.Tick();
-    if (!links_->Peers().empty()) {  // The disks of a single node may rest.
-      disk_probes_.Poll();
-    }
-  });
+  ticking_.Add("find_addresses", {.period = 1s, .at_rest = base_.options.sync_interval},
+               [this] { addresses_->Search(); });
+  watching_.Add(
+      "watch_disk",
+      {.period = DiskStallDetector::kPeriod, .first = 0ms, .at_rest = kDisksWatchedAtRest},
+      [this] { WatchDisks(); });
   ticking_.Start();
   watching_.Start();
+}
+
+void OtherNodes::WatchDisks() {
+  const std::chrono::nanoseconds now = env_.clock.Monotonic();
+  const auto since = std::chrono::round<milliseconds>(now - std::exchange(watched_disks_at_, now));
+  disk_stalls_.Tick(std::min(since, kDisksWatchedAtRest));
+  env_.rest->DisturbIf(disk_stalls_.NeedsWatching());
+  if (!links_->Peers().empty()) {  // The disks of a single node need no probes.
+    disk_probes_.Poll(env_.rest->resting());
+  }
 }
 
 void OtherNodes::LoadNodes(txn::TransactionManager& meta) {
@@ -285,6 +307,7 @@ void OtherNodes::Serve(ClusterServices::Local local) {
 // These calls are answered also while the node starts and stops.
 void OtherNodes::OnCall(const peer::Identity& from, std::string_view method, std::string request,
                         Respond respond) {
+  env_.rest->DisturbIf(!std::ranges::contains(kCallsAtRest, method));
   // A node makes one of these calls every second.
   if (joined_ && (method == internal::kWritten || method == internal::kReportHealth ||
                   method == internal::kAddresses)) {
@@ -365,6 +388,7 @@ bool OtherNodes::HasEnded(NodeId node) const {
 }
 
 void OtherNodes::NoteReach(NodeId node, bool alive, bool refused) {
+  env_.rest->Disturb();
   if (alive) {
     rollback_.Reconnected(node);
     if (joined_) {

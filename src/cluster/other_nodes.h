@@ -2,7 +2,7 @@
 //
 //   messages ─► RaftRouter ─► the partition, or ReplicaProvisioner if it does not run here
 //   calls    ─► RpcServer ─► the part that has registered the call
-//   time     ─► a tick for each partition, every 100 ms
+//   time     ─► a tick for each partition that is not quiesced, every 100 ms
 //
 // It opens in two steps, because a node may have to join and to copy the meta partition before it has
 // repositories. Safe from any thread.
@@ -92,6 +92,7 @@ class OtherNodes {
   Result<bool> AskJoinAddresses(bool waits);
   Status Connect(peer::Identity& self);
   void StartTasks();
+  void WatchDisks();
   void LoadNodes(txn::TransactionManager& meta);
   void OnCall(const peer::Identity& from, std::string_view method, std::string request,
               Respond respond);
@@ -107,6 +108,8 @@ class OtherNodes {
   const NodeEnv& env_ = base_.env;
   DiskStallDetector disk_stalls_;
   DiskProbes& disk_probes_;
+  std::chrono::nanoseconds watched_disks_at_ =
+      env_.clock.Monotonic();  // Only WatchDisks() uses it.
   const std::shared_ptr<txn::Pace> pace_ =
       std::make_shared<txn::Pace>(base_.options.election_timeout);
   NodeTable nodes_;

@@ -113,9 +113,8 @@ Outbox::Outbox(const service::ServiceDeps& deps, const GitLabOptions& options, R
       loop_(*this,
             {.metadata = deps.node.metadata(),
              .repositories = deps.node.repositories(),
-             .pool = pool,
-             .timers = deps.timers,
-             .logger = deps.logger},
+             .tasks = deps.node.TasksOn(pool),
+             .name = "follow_outbox"},
             {.total = kThreads / 2}) {
 }
 

@@ -50,7 +50,6 @@ class Webhooks final : public changefeed::Follower {
     cluster::Node& node;
     Scripts& scripts;
     env::StrandPool& pool;  // May block. Of its own: targets may be slow.
-    env::Timers& timers;
     const env::Clock& clock;
     env::Logger& logger;
     env::Metrics& metrics;
@@ -63,9 +62,8 @@ class Webhooks final : public changefeed::Follower {
         loop_(*this,
               {.metadata = deps.node.metadata(),
                .repositories = deps.node.repositories(),
-               .pool = deps.pool,
-               .timers = deps.timers,
-               .logger = deps.logger},
+               .tasks = deps.node.TasksOn(deps.pool),
+               .name = "follow_webhooks"},
               {.total = kThreads - 1, .per_receiver = 8}) {}
 
   void Start() { loop_.Start(); }

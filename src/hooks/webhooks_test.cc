@@ -33,7 +33,6 @@ class WebhooksTest : public RepositoryTest {
         Webhooks::Deps{.node = *world_.node,
                        .scripts = scripts_,
                        .pool = pool_,
-                       .timers = world_.timers,
                        .clock = world_.clock,
                        .logger = world_.logger,
                        .metrics = world_.metrics});

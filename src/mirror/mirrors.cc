@@ -12,18 +12,19 @@ Mirrors::Mirrors(HostOptions hosts, const service::Services& services, env::Stra
       runner_(std::move(hosts), services, pool, board_),
       schedule_(deps_.node, board_),
       follower_(deps_.node, board_, runner_),
-      tasks_({pool, deps_.timers, deps_.clock, deps_.logger, deps_.metrics}),
+      tasks_(deps_.node.TasksOn(pool)),
       loop_(follower_,
-            {deps_.node.metadata(), deps_.node.repositories(), pool, deps_.timers, deps_.logger},
+            {deps_.node.metadata(), deps_.node.repositories(), deps_.node.TasksOn(pool),
+             "follow_mirrors"},
             {.total = 4, .per_receiver = 2}) {
 }
 
 void Mirrors::Start() {
   using namespace std::chrono_literals;
   AnswerWith(deps_.node.admin(), [this](const Question& question) { return AnswerTo(question); });
-  tasks_.Add("schedule_mirrors", {1s}, [this] {
+  tasks_.Add("schedule_mirrors", {.period = 1s, .at_rest = 5s}, [this] {
     runner_.CancelOutdated();
-    schedule_.Poll();
+    tasks_.rest().DisturbIf(schedule_.Poll());
   });
   tasks_.Add("survey_mirrors", {.period = 5s, .first = 1s}, [this] {
     Survey();

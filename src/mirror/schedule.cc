@@ -48,10 +48,10 @@ std::vector<Schedule::Due> Schedule::FindDue(
   return due;
 }
 
-void Schedule::Poll() {
+bool Schedule::Poll() {
   constexpr std::size_t kRepositoriesAtOnce = 200;
   if (!node_.access().has_mirrors() || !node_.meta().status().leading) {
-    return;
+    return false;
   }
   const access::AccessTable::MirrorsByRepository all = node_.access().Mirrors();
   Question question;
@@ -79,6 +79,7 @@ void Schedule::Poll() {
   for (const auto& [node, its_orders] : orders) {
     Ask(node_, {node}, its_orders);  // A mirror whose order is lost stays due.
   }
+  return !question.mirrors.empty();
 }
 
 void Schedule::NoteNoReplica(const access::Mirror& mirror) {

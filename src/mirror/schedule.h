@@ -21,8 +21,8 @@ class Schedule {
   // All outlive it.
   Schedule(cluster::Node& node, StatusBoard& board) : node_(node), board_(board) {}
 
-  // Blocks.
-  void Poll();
+  // Returns whether a mirror is due. Blocks.
+  bool Poll();
 
  private:
   struct Due {

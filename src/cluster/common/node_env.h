@@ -58,15 +58,22 @@ struct NodeEnv {
   env::Random& random;
   env::Logger& logger;
   env::Metrics& metrics;
+  std::shared_ptr<Rest> rest = std::make_shared<Rest>(clock);
 
+  // Returns the environment of a new node, which has these files and a Rest of its own.
   NodeEnv WithFiles(env::FileSystem& other) const {
     return {core,     storage, log,  remote, watch,  other,  mounts,
             children, clock,   wall, timers, random, logger, metrics};
   }
 
-  // Returns the dependencies for background work on one of the pools above.
+  // Returns the dependencies for background work on a pool.
   PeriodicTasks::Deps TasksOn(env::StrandPool& pool) const {
-    return {.pool = pool, .timers = timers, .clock = clock, .logger = logger, .metrics = metrics};
+    return {.pool = pool,
+            .timers = timers,
+            .clock = clock,
+            .logger = logger,
+            .metrics = metrics,
+            .rest = rest};
   }
 };
 

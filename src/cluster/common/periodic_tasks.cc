@@ -7,6 +7,12 @@
 #include "env/wait.h"
 
 namespace quorate::cluster {
+namespace {
+
+// A longer period ends at a multiple of this time.
+constexpr std::chrono::nanoseconds kBeatMax = std::chrono::seconds(5);
+
+}  // namespace
 
 void PeriodicTasks::AddTask(std::string name, Schedule schedule, std::function<Status()> run) {
   auto round = std::ranges::find(rounds_, schedule, &Round::schedule);
@@ -30,20 +36,63 @@ void PeriodicTasks::AddTask(std::string name, Schedule schedule, std::function<S
 }
 
 void PeriodicTasks::Start() {
+  deps_.rest->Subscribe(this, [this] { Wake(); });
   Post([this] {
+    const MutexLock lock(mutex_);
     for (Round& round : rounds_) {
       Arm(round, round.schedule.first);
     }
   });
 }
 
+// Returns the time until the first multiple of `period` that is at least so far away.
+std::chrono::nanoseconds PeriodicTasks::TimeToBeat(std::chrono::nanoseconds period,
+                                                   std::chrono::nanoseconds at_least) const {
+  const std::chrono::nanoseconds beat = std::clamp(period, std::chrono::nanoseconds(1), kBeatMax);
+  const std::chrono::nanoseconds earliest =
+      deps_.clock.Monotonic() + at_least - deps_.rest->origin();
+  return at_least + (beat - earliest % beat) % beat;
+}
+
 void PeriodicTasks::Arm(Round& round, std::chrono::nanoseconds delay) {
   round.timer = deps_.timers.After(delay, *strand_, [this, &round] {
+    {
+      const MutexLock lock(mutex_);
+      round.sleeps = false;
+    }
     RunTasks(round);
-    if (!cancelled_) {
-      Arm(round, round.schedule.period);
+    if (!cancelled_ && !std::ranges::all_of(round.tasks, &Task::ended)) {
+      Pause(round);
     }
   });
+}
+
+void PeriodicTasks::Pause(Round& round) {
+  const Schedule& schedule = round.schedule;
+  const MutexLock lock(mutex_);  // Wake() must see the result of TryToSleep().
+  round.sleeps = schedule.at_rest > schedule.period && deps_.rest->TryToSleep();
+  const std::chrono::nanoseconds period = round.sleeps ? schedule.at_rest : schedule.period;
+  const std::chrono::nanoseconds at_least =
+      period > kBeatMax ? period - kBeatMax / 2 : schedule.period / 2;
+  Arm(round, TimeToBeat(period, at_least));
+}
+
+// It wakes no thread, because the event that has ended the rest may be urgent.
+void PeriodicTasks::Wake() {
+  const MutexLock lock(mutex_);
+  for (Round& round : rounds_) {
+    if (std::exchange(round.sleeps, false)) {
+      Arm(round, TimeToBeat(round.schedule.period, {}));
+    }
+  }
+}
+
+void PeriodicTasks::End(std::string_view name) {
+  for (Round& round : rounds_) {
+    for (Task& task : round.tasks) {
+      task.ended = task.ended || task.name == name;
+    }
+  }
 }
 
 void PeriodicTasks::RunTasks(const Round& round) {
@@ -51,7 +100,7 @@ void PeriodicTasks::RunTasks(const Round& round) {
     if (cancelled_) {
       return;
     }
-    if (IsTaskPaused(task.name)) {
+    if (task.ended || IsTaskPaused(task.name)) {
       continue;
     }
     const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
@@ -90,7 +139,9 @@ void PeriodicTasks::Post(env::Task work) {
 
 void PeriodicTasks::Stop() {
   Cancel();
+  deps_.rest->Unsubscribe(this);
   env::AwaitOn(*strand_, [this] {
+    const MutexLock lock(mutex_);
     for (Round& round : rounds_) {
       round.timer.reset();
     }

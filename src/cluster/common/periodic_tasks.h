@@ -2,8 +2,9 @@
 // runs, its failures and its time.
 //
 // The tasks of one object run one after the other, so a task that waits for other nodes belongs to
-// another object than one that must be on time. The period counts from the end of a run, which bounds
-// the pace: runs never pile up. A task that fails or throws runs again after its period.
+// another object than one that must be on time. The pause after a run is between a half and one and a half
+// periods, so runs never pile up. It ends at a multiple of the period, so all tasks of a node are due
+// together. A task that fails or throws runs again after that pause.
 #pragma once
 
 #include <atomic>
@@ -17,7 +18,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/mutex.h"
 #include "base/result.h"
+#include "cluster/common/rest.h"
 #include "env/clock.h"
 #include "env/logger.h"
 #include "env/metrics.h"
@@ -34,10 +37,13 @@ class PeriodicTasks {
     const env::Clock& clock;
     env::Logger& logger;
     env::Metrics& metrics;
+    std::shared_ptr<Rest> rest;
   };
   struct Schedule {
     std::chrono::nanoseconds period;
     std::chrono::nanoseconds first = period;  // The time from Start() to the first run.
+    // The period while the node rests, if it is longer. A disturbance ends that pause.
+    std::chrono::nanoseconds at_rest = period;
 
     friend bool operator==(const Schedule&, const Schedule&) = default;
   };
@@ -65,6 +71,10 @@ class PeriodicTasks {
   // Runs `work` between two tasks, unless the tasks are cancelled. Safe from any thread.
   void Post(env::Task work);
 
+  Rest& rest() const { return *deps_.rest; }
+  // Lets the named task not run again. Only a task of this object may call it.
+  void End(std::string_view name);
+
   // Prevents any further task from beginning. Safe from any thread.
   void Cancel() { cancelled_ = true; }
   // Cancels the tasks, and waits for the running one. Blocks, and must not run on a thread of the
@@ -78,20 +88,28 @@ class PeriodicTasks {
     env::Counter& runs;
     env::Counter& failures;
     env::Counter& microseconds;
+    bool ended = false;
   };
   struct Round {
     Schedule schedule;
     std::vector<Task> tasks{};
-    std::unique_ptr<env::Timer> timer{};  // The timer is used on strand_.
+    // mutex_ guards these two members.
+    std::unique_ptr<env::Timer> timer{};
+    bool sleeps = false;  // True during a pause that is longer because the node rests.
   };
 
   void AddTask(std::string name, Schedule schedule, std::function<Status()> run);
-  void Arm(Round& round, std::chrono::nanoseconds delay);
+  std::chrono::nanoseconds TimeToBeat(std::chrono::nanoseconds period,
+                                      std::chrono::nanoseconds at_least) const;
+  void Arm(Round& round, std::chrono::nanoseconds delay) QUORATE_REQUIRES(mutex_);
+  void Pause(Round& round);
+  void Wake();
   void RunTasks(const Round& round);
 
   const Deps deps_;
   const std::unique_ptr<env::Strand> strand_;
   std::list<Round> rounds_;
+  Mutex mutex_;
   std::atomic<bool> cancelled_{false};
 };
 

@@ -5,6 +5,7 @@
 #include <future>
 #include <stdexcept>
 #include <string>
+#include <thread>
 
 #include "cluster/common/task_group.h"
 #include "env/posix/clock.h"
@@ -45,8 +46,8 @@ class PeriodicTasksTest : public ::testing::Test {
   env::FakeMetrics metrics_;
   env::ThreadPool pool_{{.name = "tasks", .threads = 2}};
   env::PosixTimers timers_;
-  PeriodicTasks tasks_{
-      {.pool = pool_, .timers = timers_, .clock = clock_, .logger = logger_, .metrics = metrics_}};
+  std::shared_ptr<Rest> rest_ = std::make_shared<Rest>(clock_);
+  PeriodicTasks tasks_{{pool_, timers_, clock_, logger_, metrics_, rest_}};
 };
 
 TEST_F(PeriodicTasksTest, TasksRunInTheirOrderAndOnlyWhenDue) {
@@ -78,6 +79,36 @@ TEST_F(PeriodicTasksTest, AGroupWaitsForTasksAndTickets) {
   });
   group.Wait();
   EXPECT_EQ(done, 1);
+}
+
+TEST_F(PeriodicTasksTest, ATaskThatHasEndedRunsNoMore) {
+  tasks_.Add("once", {1ms}, [this] { tasks_.End("once"); });
+  RunRounds(3);
+  EXPECT_EQ(Count("runs", "once"), 1);
+}
+
+TEST_F(PeriodicTasksTest, ADisturbanceEndsTheLongPauseOfARestingNode) {
+  std::promise<void> sleeps;
+  std::promise<void> woke;
+  int state = 0;
+  tasks_.Add("poll", {.period = 10ms, .at_rest = 1h}, [&] {
+    if (state == 0 && rest_->resting()) {
+      state = 1;
+      tasks_.Post([&] { sleeps.set_value(); });  // It runs after the pause has begun.
+    } else if (state == 1 && !rest_->resting()) {
+      state = 2;
+      woke.set_value();
+    }
+  });
+  tasks_.Start();
+  sleeps.get_future().wait();
+  const double runs = Count("runs", "poll");
+  std::this_thread::sleep_for(500ms);
+  EXPECT_EQ(Count("runs", "poll"), runs);
+
+  rest_->Disturb();
+  woke.get_future().wait();
+  tasks_.Stop();
 }
 
 }  // namespace

@@ -5,11 +5,17 @@
 
 namespace quorate::cluster {
 
-void DiskProbes::Poll() {
+// A resting node polls too rarely for one probe at a time.
+void DiskProbes::Poll(bool at_rest) {
+  while (StartProbe(at_rest) && at_rest) {
+  }
+}
+
+bool DiskProbes::StartProbe(bool at_rest) {
   const std::optional<std::string> folder =
-      running_ < kRunningMax ? times_.TakeFolderToProbe() : std::nullopt;
+      running_ < kRunningMax ? times_.TakeFolderToProbe(at_rest) : std::nullopt;
   if (!folder) {
-    return;
+    return false;
   }
   const std::string path = *folder + "/" + std::string(kDiskProbeName);
   paths_.insert(path);
@@ -21,13 +27,16 @@ void DiskProbes::Poll() {
     }
     --running_;
   });
+  return true;
 }
 
-// A sync without new data need not reach the disk.
+// A sync without new data need not reach the disk. Overwriting is cheaper than replacing, because it allocates no block.
 Status DiskProbes::Write(const std::string& path) {
-  const std::unique_ptr<env::WritableFile> file = QUORATE_TRY(files_.NewFile(path));
-  QUORATE_TRY(file->Append("\n"));
-  QUORATE_TRY(file->Close());
+  if (!files_.WriteAt(path, 0, "\n")) {
+    const std::unique_ptr<env::WritableFile> file = QUORATE_TRY(files_.NewFile(path));
+    QUORATE_TRY(file->Append("\n"));
+    QUORATE_TRY(file->Close());
+  }
   return files_.Sync(path);
 }
 

@@ -1,5 +1,5 @@
-// DiskProbes writes and syncs a tiny file on each volume that DiskTimes has not measured for a second. So the node
-// also knows a volume that is idle, or that only child processes use. A probe that fails, as on a full disk, is ignored.
+// DiskProbes writes and syncs a tiny file on each volume that DiskTimes has not measured for a second, or for
+// four while the node rests. So the node also knows a volume that is idle, or that only child processes use. A probe that fails, as on a full disk, is ignored.
 #pragma once
 
 #include <atomic>
@@ -25,12 +25,13 @@ class DiskProbes {
   DiskProbes(DiskTimes& times, env::FileSystem& files, env::StrandPool& pool)
       : times_(times), files_(files), pool_(pool) {}
 
-  // Starts a probe if one is due. Call it on one strand. Does not block.
-  void Poll();
+  // Starts a probe if one is due, or all due ones `at_rest`. Call it on one strand. Does not block.
+  void Poll(bool at_rest);
   // Waits for the probes, and removes their files. Call it after the last Poll().
   void Stop();
 
  private:
+  bool StartProbe(bool at_rest);
   Status Write(const std::string& path);
 
   DiskTimes& times_;

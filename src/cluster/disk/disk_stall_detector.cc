@@ -34,8 +34,8 @@ void AppendClause(std::string& text, const std::string& clause) {
 
 }  // namespace
 
-void DiskStallDetector::Tick() {
-  const std::vector<DiskTimes::State> volumes = times_.Tick();
+void DiskStallDetector::Tick(std::chrono::milliseconds elapsed) {
+  const std::vector<DiskTimes::State> volumes = times_.Tick(elapsed);
   // Volumes may share a device.
   const bool excused = std::ranges::any_of(volumes, &DiskTimes::State::moves_much_data);
   Verdict verdict;
@@ -54,6 +54,7 @@ void DiskStallDetector::Tick() {
     if (!excused && std::min(volume.probe, volume.silent) > kVolumeHangsAfter) {
       verdict.hangs = true;
     }
+    verdict.is_busy = verdict.is_busy || volume.is_busy;
     verdict.sync_time = std::max(verdict.sync_time, volume.sync_time);
     if (volume.name == "db" && volume.syncs_often) {
       verdict.log_sync_time = volume.sync_time;
@@ -64,6 +65,11 @@ void DiskStallDetector::Tick() {
   }
   const MutexLock lock(mutex_);
   verdict_ = std::move(verdict);
+}
+
+bool DiskStallDetector::NeedsWatching() const {
+  const MutexLock lock(mutex_);
+  return verdict_.is_busy || !verdict_.problem.empty();
 }
 
 bool DiskStallDetector::IsSlow() const {

@@ -25,8 +25,11 @@ class DiskStallDetector {
   // `times` outlives the DiskStallDetector.
   explicit DiskStallDetector(DiskTimes& times) : times_(times) {}
 
-  // Judges the volumes. Call it once in each period, on one strand that never waits for a disk.
-  void Tick();
+  // Judges the volumes. Call it like DiskTimes::Tick(), on one strand that never waits for a disk.
+  void Tick(std::chrono::milliseconds elapsed = kPeriod);
+  // Returns whether the next Tick() must come after one period: a volume is slow, or has
+  // an open operation.
+  bool NeedsWatching() const;
 
   // Returns whether a volume is slow now, or was slow within the last ten seconds.
   bool IsSlow() const;
@@ -48,6 +51,7 @@ class DiskStallDetector {
     std::string problem;
     std::string unanswered;  // The volumes that do not answer.
     bool hangs = false;
+    bool is_busy = false;
     std::chrono::microseconds sync_time{0};
     std::chrono::microseconds log_sync_time{0};
   };

@@ -167,5 +167,30 @@ TEST_F(DiskStallDetectorTest, OnlyVolumesWithoutARecentMeasurementAreProbed) {
   EXPECT_EQ(TakeDue(), (std::set<std::string>{"/data", "/data/db"})) << "one probe has not ended";
 }
 
+TEST_F(DiskStallDetectorTest, AWriteThatBeganDuringALongPauseIsWatchedAndNotYetSlow) {
+  const auto write = Begin("db", DiskWork::kStoreSync);
+  watch_.Tick(seconds(1));
+  EXPECT_TRUE(watch_.NeedsWatching());
+  Pass(milliseconds(500));
+  EXPECT_FALSE(watch_.IsSlow());
+  Pass(seconds(1));
+  EXPECT_TRUE(watch_.IsSlow());
+}
+
+TEST_F(DiskStallDetectorTest, ProbesAtRestAreRareAndStillMeasureTheDisk) {
+  int probes = 0;
+  for (int second = 0; second < 40; ++second) {
+    watch_.Tick(seconds(1));
+    EXPECT_FALSE(watch_.NeedsWatching());
+    EXPECT_TRUE(second < 15 || watch_.SyncTime() == milliseconds(3)) << second;
+    if (const auto folder = times_.TakeFolderToProbe(/*at_rest=*/true)) {
+      const DiskTimes::Operation probe(times_, *folder, DiskWork::kProbe);
+      env_.Advance(milliseconds(3));
+      ++probes;
+    }
+  }
+  EXPECT_EQ(probes, 19);  // Two volumes, every four seconds.
+}
+
 }  // namespace
 }  // namespace quorate::cluster

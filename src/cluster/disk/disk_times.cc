@@ -9,6 +9,8 @@ namespace {
 constexpr std::uint64_t kSmallWorkBytesMax = 1 << 20;
 constexpr std::uint64_t kSlowestDiskBytesPerSecond = 2 << 20;
 constexpr std::chrono::seconds kMeasuredEvery(1);
+// It leaves kSyncSamplesMin samples within kSyncsKeptFor.
+constexpr std::chrono::seconds kMeasuredAtRestEvery(4);
 // The median covers the syncs of this time, and older ones if there are too few.
 constexpr std::chrono::seconds kSyncsRecentFor(3);
 constexpr std::size_t kSyncSamplesMin = 3;
@@ -147,12 +149,17 @@ void DiskTimes::NoteSync(Volume& volume, const Open& sync, std::chrono::nanoseco
   }
 }
 
-std::vector<DiskTimes::State> DiskTimes::Tick() {
+std::vector<DiskTimes::State> DiskTimes::Tick(std::chrono::milliseconds elapsed) {
   const MutexLock lock(mutex_);
-  now_ += kPeriod;
+  const std::chrono::milliseconds skipped =
+      std::max(elapsed / kPeriod - 1, std::int64_t{0}) * kPeriod;
+  now_ += kPeriod + skipped;
   std::vector<State> states;
   states.reserve(volumes_.size());
   for (Volume& volume : volumes_) {
+    for (Open& open : volume.open) {
+      open.since += skipped;
+    }
     states.push_back(Describe(volume));
     volume.wait.Set(std::chrono::duration<double>(states.back().oldest).count());
   }
@@ -162,6 +169,7 @@ std::vector<DiskTimes::State> DiskTimes::Tick() {
 DiskTimes::State DiskTimes::Describe(Volume& volume) {
   State state{
       .name = volume.name, .silent = now_ - volume.answered_at, .sync_time = MedianSync(volume)};
+  state.is_busy = !volume.open.empty();
   state.syncs_often = volume.samples.size() >= kManySyncSamples;
   const bool store_is_busy = std::ranges::any_of(
       volume.open, [](const Open& open) { return open.is_of_store() && open.is_large(); });
@@ -198,13 +206,14 @@ std::chrono::microseconds DiskTimes::MedianSync(Volume& volume) {
   return std::chrono::ceil<std::chrono::microseconds>(sorted[(sorted.size() - 1) / 2].took);
 }
 
-std::optional<std::string> DiskTimes::TakeFolderToProbe() {
+std::optional<std::string> DiskTimes::TakeFolderToProbe(bool at_rest) {
+  const std::chrono::seconds every = at_rest ? kMeasuredAtRestEvery : kMeasuredEvery;
   const MutexLock lock(mutex_);
   // DATA itself needs no probe while it shares the file system of the log or of the objects.
   const bool data_is_apart = volumes_[1].mounted && volumes_[2].mounted;
   Volume* next = nullptr;
   for (Volume& volume : volumes_) {
-    const bool due = !volume.probing && now_ - volume.measured_at >= kMeasuredEvery &&
+    const bool due = !volume.probing && now_ - volume.measured_at >= every &&
                      (data_is_apart || &volume != &volumes_.front());
     if (due && (next == nullptr || volume.measured_at < next->measured_at)) {
       next = &volume;

@@ -75,6 +75,7 @@ class DiskTimes {
     std::chrono::milliseconds oldest_store{0};  // The age of the oldest open write of the store.
     std::chrono::milliseconds probe{0};         // The age of the open probe.
     std::chrono::milliseconds silent{0};        // The time since the last sync ended.
+    bool is_busy = false;                       // True if any operation is open.
     // True if an operation is open for which even a working disk may need this long.
     bool moves_much_data = false;
     std::chrono::microseconds sync_time{0};  // The median of recent small syncs; 0 if unknown.
@@ -88,11 +89,13 @@ class DiskTimes {
   const std::string& data() const { return data_; }
   // Notes that `path` lies on another file system than the folder above it.
   void NoteMount(const std::string& path);
-  // Advances the ages, and returns the state of each volume. Call it once in each period.
-  std::vector<State> Tick();
+  // Advances the ages, and returns the state of each volume. Call it once in each period, or
+  // with the time since the last call. An open operation ages by only one period, because it may
+  // have just begun.
+  std::vector<State> Tick(std::chrono::milliseconds elapsed = kPeriod);
   // Returns the folder that has waited longest for a probe, if one is due. The folder is not due
   // again before that probe has ended.
-  std::optional<std::string> TakeFolderToProbe();
+  std::optional<std::string> TakeFolderToProbe(bool at_rest = false);
   // Returns whether an operation other than a probe is open, or has ended within `span`.
   bool WasUsedWithin(std::chrono::nanoseconds span);
 

@@ -14,13 +14,14 @@ namespace {
 using std::chrono::nanoseconds;
 using std::chrono::seconds;
 
-// While pushes arrive, only a store with very many packs is worth the work.
-constexpr nanoseconds kQuiesced = seconds(5);
+// While pushes arrive, only a store with very many packs is worth the work. A poll comes
+// about every five seconds, and the next one must find the following two times passed.
+constexpr nanoseconds kQuiesced = std::chrono::milliseconds(4500);
+constexpr nanoseconds kIdleFor = kQuiesced;  // The log or a reader may still need what waits.
 constexpr nanoseconds kReviewEvery = seconds(30);
 constexpr int kPauseShare = 4;  // Pause this many times as long as the job took.
 constexpr nanoseconds kRetryAfter = seconds(60);
 constexpr int kRetryDoublings = 6;
-constexpr nanoseconds kIdleFor = seconds(5);  // The log or a reader may still need what waits.
 constexpr int kErasureAttempts = 12;
 constexpr std::chrono::hours kPrunePoll(1);
 // A follower keeps its group awake for so long, in which a leader is elected and takes that over.

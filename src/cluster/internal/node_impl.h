@@ -186,6 +186,7 @@ class Node::Impl {
   const ReplicaQueue::Deps queues_{
       .clock = env_.clock,
       .metrics = env_.metrics,
+      .rest = *env_.rest,
       .scanner = scanner_,
       .is_deleted = [this](PartitionId id) { return catalog_->IsDeleted(id); },
       .open = [this](PartitionId id, FindDone done) { repositories_->Open(id, std::move(done)); }};

@@ -104,6 +104,7 @@ std::string EncodeHealth(const HealthReport& report) {
   message.set_grpc_address(report.ports.grpc);
   message.set_outside_leader_zones(report.outside_leader_zones);
   message.set_read_replica(report.read_replica);
+  message.set_catalog_quiesced_at(report.catalog_quiesced_at.value);
   for (const Handicap& handicap : report.handicaps) {
     proto::HealthReport::Handicap& added = *message.add_handicaps();
     added.set_kind(handicap.kind);
@@ -132,7 +133,8 @@ std::optional<HealthReport> DecodeHealth(const std::string& bytes) {
                       .sync_time = std::chrono::microseconds(message.sync_micros()),
                       .ports = {message.http_address(), message.grpc_address()},
                       .outside_leader_zones = message.outside_leader_zones(),
-                      .read_replica = message.read_replica()};
+                      .read_replica = message.read_replica(),
+                      .catalog_quiesced_at = Lsn{message.catalog_quiesced_at()}};
   for (const proto::HealthReport::Handicap& handicap : message.handicaps()) {
     report.handicaps.push_back({handicap.kind(), handicap.what()});
   }

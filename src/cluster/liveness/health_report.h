@@ -45,6 +45,7 @@ struct HealthReport {
   std::vector<LinkDescription> links{};
   bool outside_leader_zones = false;
   bool read_replica = false;
+  Lsn catalog_quiesced_at{};  // Partition::quiesced_at() of the meta partition, or 0.
 
   bool HasBadDisk() const { return hung_disk || (slow_log && !all_slow); }
   bool MayLead() const;

@@ -43,7 +43,7 @@ void NodeHealth::SetPorts(ClientPorts ports) {
   ports_ = std::move(ports);
 }
 
-void NodeHealth::AskOthers() {
+void NodeHealth::AskOthers(bool at_rest) {
   const std::vector<peer::PeerState> peers = deps_.links.Peers();
   table_->BeginRound(peers);
   HealthReport here = Here();
@@ -61,7 +61,7 @@ void NodeHealth::AskOthers() {
     }
   }
   if (deps_.probe_port) {
-    ProbePorts();
+    ProbePorts(at_rest);
   }
 }
 
@@ -87,11 +87,11 @@ void NodeHealth::Ask(NodeId node) {
                    kHealthTimeout, note);
 }
 
-void NodeHealth::ProbePorts() {
+void NodeHealth::ProbePorts(bool at_rest) {
   MutexLock lock(mutex_);
   const ClientPorts own = ports_;
   lock.Unlock();
-  for (const PeerTable::Probe& probe : table_->BeginProbes()) {
+  for (const PeerTable::Probe& probe : table_->BeginProbes(at_rest)) {
     if (probe.address == own.http || probe.address == own.grpc) {
       table_->NoteProbe(probe, false);  // This node would answer itself.
     } else {
@@ -114,7 +114,8 @@ HealthReport NodeHealth::Here() const {
                       .sync_time = deps_.log.SyncTime(),
                       .links = table_->ListLinks(),
                       .outside_leader_zones = !deps_.in_leader_zone.value_or(true),
-                      .read_replica = deps_.read_replica};
+                      .read_replica = deps_.read_replica,
+                      .catalog_quiesced_at = deps_.catalog_quiesced_at()};
   const MutexLock lock(mutex_);
   report.all_slow = judge_.all_slow();
   if (!deps_.read_replica) {

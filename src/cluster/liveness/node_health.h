@@ -10,6 +10,7 @@
 #include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -44,6 +45,7 @@ class NodeHealth {
     ProbePort probe_port{};
     std::optional<bool> in_leader_zone{};  // The value is nullopt if no zone is preferred.
     bool read_replica = false;
+    std::function<Lsn()> catalog_quiesced_at = [] { return Lsn{}; };
   };
 
   explicit NodeHealth(Deps deps);
@@ -51,10 +53,10 @@ class NodeHealth {
   NodeHealth(const NodeHealth&) = delete;
   NodeHealth& operator=(const NodeHealth&) = delete;
 
-  // Checks this node's disks. Call it every tenth of a second.
+  // Checks this node's disks. Call it every tenth of a second, unless the node rests.
   void Poll();
   // Asks the other nodes for their reports. Call it every second.
-  void AskOthers();
+  void AskOthers(bool at_rest = false);
   // Sets the ports that the other nodes check from now on.
   void SetPorts(ClientPorts ports);
 
@@ -75,7 +77,7 @@ class NodeHealth {
 
  private:
   void Ask(NodeId node);
-  void ProbePorts();
+  void ProbePorts(bool at_rest);
 
   const Deps deps_;
   const std::uint64_t run_;

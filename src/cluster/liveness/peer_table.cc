@@ -17,6 +17,7 @@ constexpr int kFlapsFor = 30;
 constexpr int kProvenAfter = 8;  // HandicapJudge needs less to find a handicap.
 constexpr int kProvenAgainAfter = 30;
 constexpr int kProbeEvery = 3;
+constexpr int kProbeAtRestEvery = 15;
 
 constexpr std::size_t kLossesOfFlapping = 3;
 // The least of them counts: a busy processor delays some answers, and distance delays all.
@@ -107,13 +108,15 @@ void PeerTable::NoteReturn(Row& row, std::uint64_t run) const {
   row.ports = {};
 }
 
-std::vector<PeerTable::Probe> PeerTable::BeginProbes() {
+std::vector<PeerTable::Probe> PeerTable::BeginProbes(bool at_rest) {
   std::vector<Probe> probes;
   const MutexLock lock(mutex_);
   for (auto& [node, row] : rows_) {
     for (const std::size_t index : {kHttpPort, kGrpcPort}) {
       Port& port = row.ports[index];
-      if (row.lost || port.address.empty() || port.probing || round_ < port.due ||
+      const bool may_wait = at_rest && port.failures == 0 && port.reachable.has_value();
+      const Round due = port.due + (may_wait ? kProbeAtRestEvery - kProbeEvery : 0);
+      if (row.lost || port.address.empty() || port.probing || round_ < due ||
           (!row.probes_loopback && IsLoopbackAddress(port.address))) {
         continue;
       }
@@ -197,6 +200,20 @@ bool PeerTable::IsAnyFull() const {
     }
   }
   return false;
+}
+
+std::optional<std::chrono::nanoseconds> PeerTable::FindCatalogUnchanged(
+    const std::vector<NodeId>& nodes, Lsn lsn) const {
+  std::optional<std::chrono::nanoseconds> oldest;
+  const MutexLock lock(mutex_);
+  for (const NodeId node : nodes) {
+    const Row* const row = FindFresh(node);
+    if (row == nullptr || row->last.report.catalog_quiesced_at != lsn) {
+      return std::nullopt;
+    }
+    oldest = std::min(oldest.value_or(row->last.asked_at), row->last.asked_at);
+  }
+  return oldest;
 }
 
 std::vector<LinkDescription> PeerTable::ListLinks() const {

@@ -57,8 +57,9 @@ class PeerTable {
   // Begins a round, and forgets the nodes that are not among `peers`. Call it every second.
   void BeginRound(const std::vector<peer::PeerState>& peers);
   void NoteAnswer(NodeId node, Answer answer);
-  // Returns the probes of ports that are due. The caller ends each with NoteProbe().
-  std::vector<Probe> BeginProbes();
+  // Returns the probes of ports that are due. The caller ends each with NoteProbe(). Ports
+  // that answer are probed less often `at_rest`.
+  std::vector<Probe> BeginProbes(bool at_rest = false);
   void NoteProbe(const Probe& probe, bool answered);
 
   // The next five functions consider only nodes that have answered lately. The lists leave out read
@@ -68,6 +69,11 @@ class PeerTable {
   std::optional<HealthReport> FindReport(NodeId node) const;
   std::optional<std::chrono::nanoseconds> FullSince(NodeId node) const;
   bool IsAnyFull() const;
+
+  // If the last answers of all `nodes` report their catalogs as quiesced at `lsn`, returns the time
+  // of the oldest question. None of them had acknowledged a later entry then.
+  std::optional<std::chrono::nanoseconds> FindCatalogUnchanged(const std::vector<NodeId>& nodes,
+                                                               Lsn lsn) const;
 
   // Describes the link to every node that has ever answered.
   std::vector<LinkDescription> ListLinks() const;

@@ -82,7 +82,6 @@ struct PartitionOptions {
   // Is asked when no spare bytes are left. Returns whether the group needs this replica, which may
   // then use the disk's reserve.
   std::function<bool(PartitionId)> may_use_reserve{};
-  bool may_quiesce = false;
   Lsn installed{};  // See TransactionManagerDeps::objects_installed.
   // The links to the nodes of other members, or null if the group never has other members.
   peer::Links* links = nullptr;
@@ -204,7 +203,11 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
     return quiesced_ticks_ > 0 ? std::chrono::nanoseconds(0)
                                : env_.clock.Monotonic() - heard_at_.load();
   }
-  // Advances the group's timers. Must be called ten times a second.
+  // Returns the last LSN of a quiesced replica, which has applied that entry and has acknowledged no later one.
+  std::optional<Lsn> quiesced_at() const {
+    return quiesced_ticks_ > 0 ? std::optional(quiesced_at_.load()) : std::nullopt;
+  }
+  // Advances the group's timers. Must be called ten times a second, unless the node rests.
   void Tick();
   // Reports how many ticks a quiesced replica has missed. Such a replica gets this call
   // periodically instead of Tick(). Safe from any thread.
@@ -326,10 +329,11 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   void TakeTurns();
   // Starts an election. A learner asks a voter to start it. Runs on the core strand.
   void Campaign();
-  void BeginQuiescence(int ticks);
+  void BeginQuiescence(int ticks, Lsn last);
   bool TryToQuiesce();  // Runs on the core strand.
   void NoteTraffic(std::string_view message);
   void EndQuiescence();
+  void ResumeCounting();
   bool PostToGroup(env::Task task);
   void CloseGroup();
   template <class T, class Ask>
@@ -393,6 +397,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   std::atomic<bool> leader_sought_{false};
 
   std::atomic<int> quiesced_ticks_{0};  // The number of ticks to skip.
+  std::atomic<Lsn> quiesced_at_{};
   // True if a commit has ended the quiescence without sending a Raft message.
   std::atomic<bool> woke_alone_{false};
   // True if something has ended the quiescence early since the last tick.

@@ -213,6 +213,7 @@ void Partition::Tick() {
     transactions_->RetryCommits();
     return;
   }
+  env_.rest->Disturb();
   const bool quiesced = quiesced_ticks_ > 0;
   if (!quiesced && link_ != nullptr) {
     link_->heartbeats().OnTickDue();
@@ -405,6 +406,7 @@ bool Partition::has_others() const {
 }
 
 Status Partition::ChangeMembers(const consensus::ConfChange& change) {
+  env_.rest->Disturb();  // A sole voter needs ticks from now on.
   return AskGroup<Status>(
       [this, &change]() -> Status {
         QUORATE_TRY(raft_->ProposeConfChange(change));

@@ -33,11 +33,22 @@ void Partition::CountQuiescedTicks(int ticks) {
     transactions_->RetryCommits();
   }
   if (left > 0 && left <= ticks) {
-    options_.registry->NoteQuiesced(options_.id, quiesced_ticks_);
+    // A leader repeats its notice without a tick, which would end the rest of its node.
+    PostToGroup([this] {
+      if (is_suspended() || !TryToQuiesce()) {
+        ResumeCounting();
+      }
+    });
   }
 }
 
-void Partition::BeginQuiescence(int ticks) {
+void Partition::ResumeCounting() {
+  options_.registry->NoteQuiesced(options_.id, quiesced_ticks_);
+  env_.rest->Disturb();
+}
+
+void Partition::BeginQuiescence(int ticks, Lsn last) {
+  quiesced_at_ = last;
   quiesced_ticks_ = ticks;
   options_.registry->NoteQuiesced(options_.id, quiesced_ticks_);
 }
@@ -45,7 +56,7 @@ void Partition::BeginQuiescence(int ticks) {
 void Partition::EndQuiescence() {
   if (quiesced_ticks_ > 0 && quiesced_ticks_.exchange(0) > 0) {
     disturbed_ = true;
-    options_.registry->NoteQuiesced(options_.id, quiesced_ticks_);
+    ResumeCounting();
   }
 }
 
@@ -74,7 +85,7 @@ void Partition::NoteUnreachable(NodeId node) {
 }
 
 bool Partition::TryToQuiesce() {
-  if (!options_.may_quiesce || link_ == nullptr) {
+  if (link_ == nullptr) {
     return false;
   }
   const log::LogStatus status = raft_->status();
@@ -94,7 +105,7 @@ bool Partition::TryToQuiesce() {
   request.set_leader(replica_.value);
   request.set_term(status.term.value);
   request.set_last(status.last.value);
-  BeginQuiescence(kQuiescedTicksOfLeader);
+  BeginQuiescence(kQuiescedTicksOfLeader, status.last);
   for (const NodeId node : NodesBut(NodeOf(replica_), status.voters, status.learners)) {
     options_.links->Call(
         node, peer::Channel::kControl, std::string(internal::kQuiesce), request.SerializeAsString(),
@@ -115,7 +126,7 @@ void Partition::Quiesce(ReplicaId leader, Term term, Lsn last, Callback<Status> 
     const bool idle =
         status.leader == leader && status.term == term && status.last == last && raft_->IsIdle();
     if (idle) {
-      BeginQuiescence(kQuiescedTicksOfMember);
+      BeginQuiescence(kQuiescedTicksOfMember, last);
     }
     if (!options_.links->Reaches(NodeOf(leader))) {  // NoteUnreachable() may have come first.
       EndQuiescence();

@@ -45,6 +45,7 @@ void Balancer::Continue() {
     Survey(ListMoving());
     MoveReplicas(/*is_round=*/false);
   }
+  deps_.env.rest->DisturbIf(has_work || now >= state_.rests_until);
 }
 
 bool Balancer::NoteChanges() {

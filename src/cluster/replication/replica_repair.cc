@@ -31,6 +31,7 @@ Status ReplicaRepair::Poll() {
         deps_.provisioner.IsBusy(partition)) {
       continue;
     }
+    deps_.env.rest->Disturb();
     const std::string& name = named->first;
     Status repaired = Repair(name, partition);
     if (repaired) {

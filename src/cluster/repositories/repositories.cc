@@ -359,7 +359,6 @@ void Repositories::OpenPartition(const CatalogRecord& record, Partition::OpenDon
   options.storage_id = storage_id;
   options.root = data_.partition(storage_id);
   options.format = record.format;
-  options.may_quiesce = true;
   options.installed = unsynced_.Take(storage_id);
   options.list_relatives = [this, id] {
     const auto exists = [this](const std::string& folder) { return env_.files.Exists(folder); };

@@ -66,6 +66,7 @@ void ReplicaQueue::Put(PartitionId partition, microseconds delay, bool is_added)
     has_dropped_ = true;
     return;
   }
+  deps_.rest.Disturb();
   Entry& entry = entries_.try_emplace(partition, Entry{deps_.clock.Monotonic()}).first->second;
   entry.delay = delay;
   entry.is_added = entry.is_added || is_added;
@@ -75,6 +76,7 @@ void ReplicaQueue::Put(PartitionId partition, microseconds delay, bool is_added)
 Status ReplicaQueue::Run(const std::stop_token& stop) {
   RescanIfDropped();
   deps_.scanner.Continue(subscription_);
+  deps_.rest.DisturbIf(size() > 0 || deps_.scanner.IsInPass(subscription_));
   return ProcessFirst(job_.per_run, stop);
 }
 

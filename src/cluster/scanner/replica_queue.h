@@ -23,6 +23,7 @@
 
 #include "base/mutex.h"
 #include "cluster/common/repository.h"
+#include "cluster/common/rest.h"
 #include "cluster/scanner/replica_scanner.h"
 #include "env/metrics.h"
 #include "env/wait.h"
@@ -64,6 +65,7 @@ class ReplicaQueue {
   struct Deps {
     const env::Clock& clock;
     env::Metrics& metrics;
+    Rest& rest;  // The node stays awake while the queue has entries or a pass.
     ReplicaScanner& scanner;
     std::function<bool(PartitionId)> is_deleted;
     std::function<void(PartitionId, FindDone)> open;  // Calls Repositories::Open().

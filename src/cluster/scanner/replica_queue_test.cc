@@ -56,6 +56,7 @@ class ReplicaScannerTest : public ::testing::Test {
   PartitionId first_here_{};  // The repositories before it have no replica on this node.
   std::string name_;          // The name of every replica.
   int reads_ = 0;
+  Rest rest_{env_};
   ChangedReplicas changed_;
   ReplicaScanner scanner_{{.clock = env_,
                            .changed = changed_,
@@ -169,6 +170,7 @@ class ReplicaQueueTest : public ReplicaScannerTest {
     queue_.emplace(
         ReplicaQueue::Deps{.clock = env_,
                            .metrics = metrics_,
+                           .rest = rest_,
                            .scanner = scanner_,
                            .is_deleted = [this](PartitionId id) { return !catalog_.contains(id); },
                            .open =

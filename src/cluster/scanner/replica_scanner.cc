@@ -41,6 +41,12 @@ void ReplicaScanner::RepeatPass(Subscription subscription, std::chrono::nanoseco
   }
 }
 
+bool ReplicaScanner::IsInPass(Subscription subscription) const {
+  const MutexLock lock(mutex_);
+  const Subscriber& subscriber = subscribers_[subscription];
+  return rounds_[subscriber.is_slow()].place < subscriber.pass_end;
+}
+
 void ReplicaScanner::BeginPass(Subscriber& subscriber) {
   subscriber.pass_end = rounds_[subscriber.is_slow()].place;
   ++subscriber.pass_end.first;

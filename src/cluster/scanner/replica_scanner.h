@@ -101,6 +101,7 @@ class ReplicaScanner {
   // Works like Continue(), but ignores the pace until the requested pass has ended. Returns whether
   // the pass has ended.
   bool CatchUp(Subscription subscription) { return Step(subscription, /*hurries=*/true); }
+  bool IsInPass(Subscription subscription) const;
 
   ScannedReplica Read(PartitionId partition) const { return deps_.read(partition); }
 

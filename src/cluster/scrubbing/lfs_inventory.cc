@@ -28,7 +28,7 @@ Status CompareWithRecord(const txn::LfsFile& file, const objects::LfsStore& lfs,
 
 }  // namespace
 
-void LfsInventory::Continue(const std::vector<std::shared_ptr<Partition>>& open) {
+bool LfsInventory::Continue(const std::vector<std::shared_ptr<Partition>>& open) {
   std::erase_if(ranges_left_, [](const auto& one) { return one.first.expired(); });
   std::size_t steps = 0;
   for (const std::shared_ptr<Partition>& partition : open) {
@@ -41,6 +41,7 @@ void LfsInventory::Continue(const std::vector<std::shared_ptr<Partition>>& open)
       steps += 1 + *files;
     }
   }
+  return steps >= kInventoryStepsMax;
 }
 
 // Returns the number of files.

@@ -27,7 +27,8 @@ class LfsInventory {
       : files_(files), on_damage_(std::move(on_damage)) {}
 
   // Compares the next few thousand files. Must be called once a second with all open partitions.
-  void Continue(const std::vector<std::shared_ptr<Partition>>& open);
+  // Returns whether the next call may have more to do.
+  bool Continue(const std::vector<std::shared_ptr<Partition>>& open);
 
  private:
   Result<std::size_t> CompareNextRange(Partition& partition, int& ranges_left);

@@ -87,6 +87,7 @@ Status PackScanner::Continue(std::uint64_t bytes_max) {
   if (!IsDue()) {
     return Ok();
   }
+  deps_.env.rest->Disturb();
   if (!listed_) {
     BeginPass();
   }

@@ -317,6 +317,7 @@ void Scrubber::Note(StorageId storage_id, Finding finding, std::string_view reas
 // Makes the replica a suspect. Returns whether it was none before.
 bool Scrubber::Change(StorageId storage_id,
                       const std::function<void(Suspect&, bool is_new)>& change) {
+  deps_.env.rest->Disturb();
   MutexLock lock(mutex_);
   const auto [suspect, is_new] = suspects_.try_emplace(storage_id);
   const DamageVerdict before = suspect->second.verdict;

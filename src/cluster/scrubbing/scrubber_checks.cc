@@ -50,6 +50,9 @@ Status Scrubber::Confirm() {
   ForgetDeleted();
   Save();
   HandOver();
+  if (const MutexLock lock(mutex_); !suspects_.empty()) {
+    deps_.env.rest->Disturb();
+  }
   const std::chrono::nanoseconds end = deps_.env.clock.Monotonic() + kConfirmingMax;
   Status failure = Ok();
   for (bool goes_on = true; goes_on;) {

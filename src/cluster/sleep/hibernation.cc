@@ -63,6 +63,7 @@ void Hibernation::Evict() {
   if (surplus == 0) {
     return;
   }
+  deps_.env.rest->Disturb();
   const std::chrono::nanoseconds unused_since = deps_.env.clock.Monotonic() - kAwakeIfCrowded;
   for (const PartitionId id : deps_.repositories.ListUnused(unused_since)) {
     const std::shared_ptr<Partition> partition = FindOpen(id);

@@ -266,8 +266,7 @@ void Server::StartFirstAdministrator() {
   if (config_.admin_token_file.empty()) {
     return;
   }
-  const cluster::PeriodicTasks::Deps tasks{executor_[Tasks::kCommands], timers_, deps_.clock,
-                                           deps_.logger, metrics_};
+  const cluster::PeriodicTasks::Deps tasks = node_->TasksOn(executor_[Tasks::kCommands]);
   FirstAdministrator& administrator =
       administrator_.emplace(config_, node_->metadata(), files_, tasks);
   administrator.Start();
@@ -451,7 +450,6 @@ void Server::StartWebhooks() {
       hooks::Webhooks::Deps{.node = *node_,
                             .scripts = *scripts_,
                             .pool = executor_[Tasks::kHooks],
-                            .timers = timers_,
                             .clock = deps_.clock,
                             .logger = deps_.logger,
                             .metrics = metrics_});
@@ -527,7 +525,7 @@ Status Server::StartArchiver() {
       archive::RestoreTester::Deps{.metadata = node_->metadata(),
                                    .repositories = node_->repositories(),
                                    .restore_test = NewRestoreTestRunner("rehearsal"),
-                                   .tasks = {pool, timers_, deps_.clock, deps_.logger, metrics_},
+                                   .tasks = node_->TasksOn(pool),
                                    .cancelled = archive_cancelled_.get_token(),
                                    .index = restore_tests_});
   restore_tester_->Start();

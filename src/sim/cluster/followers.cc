@@ -26,12 +26,11 @@ SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
     cluster::World& world = life.world();
     restore_tester_.emplace(
         targets.archive.OpenFor(life), archive::RestoreTester::Options{.has_expiry = true},
-        archive::RestoreTester::Deps{
-            .metadata = life.node().metadata(),
-            .repositories = life.node().repositories(),
-            .restore_test = NewRestoreTestRunner(targets, "rehearsal"),
-            .tasks = {archive_pool_, world.timers, world.clock, life.logger(), world.metrics},
-            .cancelled = cancelled_.get_token()});
+        archive::RestoreTester::Deps{.metadata = life.node().metadata(),
+                                     .repositories = life.node().repositories(),
+                                     .restore_test = NewRestoreTestRunner(targets, "rehearsal"),
+                                     .tasks = life.node().TasksOn(archive_pool_),
+                                     .cancelled = cancelled_.get_token()});
     restore_tester_->Start();
   }
   const auto send = [&life, &targets](const hooks::Delivery& delivery, auto&&...) {
@@ -41,7 +40,6 @@ SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
                     hooks::Webhooks::Deps{.node = life.node(),
                                           .scripts = scripts_,
                                           .pool = hooks_pool_,
-                                          .timers = life.world().timers,
                                           .clock = life.world().clock,
                                           .logger = life.logger(),
                                           .metrics = life.world().metrics,

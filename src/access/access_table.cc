@@ -141,11 +141,13 @@ void AccessTable::SetRecord(const Key& parsed, const std::string& key,
       ReplaceRecord(ssh_keys_, key, value, DecodeSshKey);
       break;
     case Key::Kind::kWebhook:
+      ++hook_changes_;
       if (const Webhook* webhook = ReplaceRecord(webhooks_, parsed.first, value, DecodeWebhook)) {
         NoteHook(webhook->epoch);
       }
       break;
     case Key::Kind::kScript: {
+      ++hook_changes_;
       Result<Script> script = DecodeScript(value.value_or(""));
       scripts_.erase({parsed.first, parsed.second});
       if (value && script) {

@@ -56,46 +56,46 @@ struct Webhooks::Task {
   std::int64_t retry_after = 0;
 };
 
-bool Webhooks::Prepare() {
-  targets_ = TargetsOf(deps_.node.access());
-  resumed_ = std::exchange(paused_, {});
-  for (const auto& [name, target] : targets_) {
-    if (access::AwaitsAdoption(target.webhook)) {
-      paused_.insert(name);
-    }
+std::shared_ptr<const TargetIndex> Webhooks::CurrentTargets() {
+  const MutexLock lock(mutex_);
+  if (newest_targets_ == nullptr || !newest_targets_->is_current()) {
+    newest_targets_ = std::make_shared<const TargetIndex>(deps_.node.access());
   }
-  std::erase_if(targets_, [this](const auto& target) { return paused_.contains(target.first); });
-  std::erase_if(resumed_, [this](const std::string& name) { return !targets_.contains(name); });
+  return newest_targets_;
+}
+
+bool Webhooks::Prepare() {
+  const std::shared_ptr<const TargetIndex> before = std::exchange(targets_, CurrentTargets());
+  resumed_.clear();
+  if (before != nullptr && before != targets_) {
+    resumed_ = before->paused();
+    std::erase_if(resumed_, [this](const std::string& name) {
+      return targets_->Find(name) == nullptr || targets_->paused().contains(name);
+    });
+  }
   const MutexLock lock(mutex_);
   std::erase_if(memos_, [now = Now()](const auto& memo) { return memo.second.expires_unix < now; });
-  return !targets_.empty();
+  return targets_->has_active();
 }
 
 std::vector<std::string> Webhooks::NamesFor(const std::string& repository) const {
-  std::vector<std::string> names;
-  for (const auto& [name, target] : targets_) {
-    if (Reaches(deps_.node.access(), target, repository)) {
-      names.push_back(name);
-    }
-  }
-  return names;
+  return targets_->ListActive(repository);
 }
 
 // Many webhooks may have one URL.
 std::string Webhooks::ReceiverOf(const std::string& name) const {
-  const Target& target = targets_.at(name);
+  const Target& target = *targets_->Find(name);
   return target.script ? name : target.webhook.url;
 }
 
 Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
                                         const std::string& name) {
-  const std::map<std::string, Target> targets = TargetsOf(deps_.node.access());
-  const auto target = targets.find(name);
+  const std::shared_ptr<const TargetIndex> targets = CurrentTargets();
+  const Target* const target = targets->Find(name);
   const std::shared_ptr<cluster::Repository> repository =
       deps_.node.repositories().FindOpen(repository_name);
-  if (repository == nullptr || target == targets.end() ||
-      access::AwaitsAdoption(target->second.webhook) ||
-      !Reaches(deps_.node.access(), target->second, repository->name())) {
+  if (repository == nullptr || target == nullptr || access::AwaitsAdoption(target->webhook) ||
+      !Reaches(deps_.node.access(), *target, repository->name())) {
     // The next round knows that the repository was closed, or the webhook removed or paused.
     return FollowProgress{};
   }
@@ -106,7 +106,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   const txn::Snapshot snapshot = QUORATE_TRY(env::Await<Result<txn::Snapshot>>(
       [&repository](auto done) { repository->transactions().ReadKnown(std::move(done)); }));
   const WebhookState stored = QUORATE_TRY(
-      ReadState(snapshot, repository->id(), name, target->second.webhook, deps_.node.wall_clock()));
+      ReadState(snapshot, repository->id(), name, target->webhook, deps_.node.wall_clock()));
   if (stored.next_unix > Now()) {
     // The next entry may be that of `webhook redeliver`.
     return FollowProgress{.next_unix = stored.next_unix, .paused_at = snapshot.lsn()};
@@ -114,7 +114,7 @@ Result<FollowProgress> Webhooks::Follow(const std::string& repository_name,
   Task task{.repository = *repository,
             .snapshot = snapshot,
             .name = name,
-            .target = target->second,
+            .target = *target,
             .deadline = deps_.clock.Monotonic() + kTaskTime,
             .begun_at = stored.position(),
             .state = stored};
@@ -239,13 +239,13 @@ void Webhooks::Recall(Task& task) {
 
 Result<std::optional<std::int64_t>> Webhooks::FindDue(const cluster::StoredRepository& repository,
                                                       const std::string& name) {
-  const std::map<std::string, Target> targets = TargetsOf(deps_.node.access());
-  const auto target = targets.find(name);
-  if (target == targets.end()) {
+  const std::shared_ptr<const TargetIndex> targets = CurrentTargets();
+  const Target* const target = targets->Find(name);
+  if (target == nullptr) {
     return std::optional<std::int64_t>();
   }
-  const WebhookState state = QUORATE_TRY(ReadState(
-      repository.snapshot, repository.id, name, target->second.webhook, deps_.node.wall_clock()));
+  const WebhookState state = QUORATE_TRY(ReadState(repository.snapshot, repository.id, name,
+                                                   target->webhook, deps_.node.wall_clock()));
   const auto change = QUORATE_TRY(repository.snapshot.FindChangeAfter(
       repository.id, state.delivered, txn::ChangeKinds::kWithoutLfs));
   return change ? std::optional(state.next_unix) : std::nullopt;

@@ -27,7 +27,7 @@
 #include "hooks/default_branch.h"
 #include "hooks/event_sender.h"
 #include "hooks/scripts.h"
-#include "hooks/target.h"
+#include "hooks/target_index.h"
 #include "hooks/webhook_proxy.h"
 #include "hooks/webhook_state.h"
 #include "txn/changes.h"
@@ -92,6 +92,7 @@ class Webhooks final : public changefeed::Follower {
   Result<std::optional<std::int64_t>> FindDue(const cluster::StoredRepository& repository,
                                               const std::string& name) override;
 
+  std::shared_ptr<const TargetIndex> CurrentTargets();
   Status Deliver(Task& task, const std::vector<txn::CommittedChange>& changes);
   Status RunScript(Task& task, const txn::CommittedChange& change);
   Result<bool> SendChange(Task& task, const txn::CommittedChange& change);
@@ -106,10 +107,10 @@ class Webhooks final : public changefeed::Follower {
   const Deps deps_;
   EventSender sender_;
   // Of this round.
-  std::map<std::string, Target> targets_;  // Without the paused ones.
-  std::set<std::string> paused_;
+  std::shared_ptr<const TargetIndex> targets_;
   std::set<std::string> resumed_;
   Mutex mutex_;
+  std::shared_ptr<const TargetIndex> newest_targets_ QUORATE_GUARDED_BY(mutex_);
   // By repository and target.
   std::map<std::pair<std::string, std::string>, Memo> memos_ QUORATE_GUARDED_BY(mutex_);
   changefeed::FollowLoop loop_;  // Last: its tasks use the others.

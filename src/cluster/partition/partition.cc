@@ -364,7 +364,11 @@ Result<objects::RepackReport> Partition::RepackObjects(RepackOptions options) {
     return Error(Code::kUnavailable, "the newest objects are not durable yet");
   }
   const bool was_counted = HasUsageCounter();
-  if (options.everything && (was_counted || objects_->has_dropped()) && has_others()) {
+  // Each fork would repack so many packs into a copy of its own. No member of a quiesced group lacks their entries.
+  const bool has_many_packs =
+      quiesced_at() && QUORATE_TRY(NeedsRepack()) == objects::RepackNeed::kSoon;
+  if (has_many_packs ||
+      (options.everything && (was_counted || objects_->has_dropped()) && has_others())) {
     // Packs that the log names cannot be repacked. They keep removed objects, and a quota counts their duplicate ones.
     env::Retry retry({.pause = std::chrono::milliseconds(50), .timeout = std::chrono::seconds(3)});
     do {

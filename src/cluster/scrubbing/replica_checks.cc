@@ -98,8 +98,12 @@ bool CatchUpForCheck(Repository& repository, const std::stop_token& cancelled) {
                       return cancelled.stop_requested() || repository.closing().stop_requested();
                     }});
   Status current = Ok();
+  const auto end = std::chrono::steady_clock::now() + kCatchUpTimeout;
   do {
-    current = internal::WaitUntilCurrent(repository.transactions(), kCatchUpTimeout);
+    const auto left =
+        std::chrono::ceil<std::chrono::milliseconds>(end - std::chrono::steady_clock::now());
+    current = internal::WaitUntilCurrent(repository.transactions(),
+                                         std::max(left, std::chrono::milliseconds(0)));
   } while (!current && current.error().code() == Code::kUnavailable && retry.Pause());
   return current.has_value();
 }

@@ -162,7 +162,7 @@ std::size_t Connection::TakeBatch() {
 
 Clock::time_point Connection::PingDue() const {
   const bool is_awaited = owes_sign_since_ || large_handled_ != nullptr;
-  const Clock::time_point idle_due = wrote_at_ + idle_max_ * 3 / 5;
+  const Clock::time_point idle_due = wrote_at_ + idle_ping_after_;
   return is_awaited
              ? std::min(idle_due, owes_sign_since_.value_or(wrote_at_) + limits_.silence_max / 4)
              : idle_due;

@@ -55,8 +55,12 @@ class Connection : public std::enable_shared_from_this<Connection> {
   // Before Run(), on the side that wrote the last hello: the other side's first byte takes a round trip longer.
   void AllowForFirstByte(std::chrono::milliseconds time) { allowance_ = time; }
 
-  // Before Run(), on both sides: raises the idle limit above `silence_max`.
-  void AllowIdle(std::chrono::milliseconds time) { idle_max_ = std::max(idle_max_, time); }
+  // Before Run(), on both sides: sets the idle limit. Without it, the limit is `silence_max`, and
+  // both sides always write as often as if they had received a message.
+  void AllowIdle(std::chrono::milliseconds time) {
+    idle_max_ = std::max(limits_.silence_max, time);
+    idle_ping_after_ = idle_max_ * 3 / 5;
+  }
 
   // Runs on the strand until the connection is closed. Passes each frame to `on_frame`, except for
   // pings. The socket must have been made with the same strand.
@@ -99,6 +103,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   Clock::time_point armed_ = Clock::time_point::max();
   Clock::time_point wrote_at_;
   std::chrono::milliseconds idle_max_ = limits_.silence_max;
+  std::chrono::milliseconds idle_ping_after_ = limits_.silence_max / 4;
   // The first message or call that has arrived since the last write, and that has left since the last read.
   std::optional<Clock::time_point> owes_sign_since_;
   std::optional<Clock::time_point> awaits_sign_since_;

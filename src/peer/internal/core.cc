@@ -34,9 +34,9 @@ ConnectionLimits Core::LimitsOf(std::optional<Channel> channel) const {
 void Core::Agree(Connection& connection, std::optional<Channel> channel,
                  const Versions& other) const {
   constexpr std::uint32_t kVersionOfIdleChannels = 7;
-  if (channel && channel != Channel::kControl &&
-      std::min(identity().versions.max, other.max) >= kVersionOfIdleChannels) {
-    connection.AllowIdle(options.idle_others_max);
+  if (channel && std::min(identity().versions.max, other.max) >= kVersionOfIdleChannels) {
+    connection.AllowIdle(channel == Channel::kControl ? options.silence_max
+                                                      : options.idle_others_max);
   }
 }
 

@@ -104,8 +104,14 @@ class FileSearch {
 
   // Every guessed encoding keeps the bytes of ASCII, and UTF-16 only adds NUL bytes. So most files need no decoding.
   bool MayHaveAsciiMatch(std::string_view content) const {
-    if (!IsPlainAscii(options_.wanted)) {
+    constexpr std::size_t kStrippedBytesMax =
+        16 << 10;  // A look at the attributes costs less than more.
+    const bool has_nul = content.contains('\0');
+    if (!IsPlainAscii(options_.wanted) || (has_nul && content.size() > kStrippedBytesMax)) {
       return true;
+    }
+    if (!has_nul) {
+      return finders_.front().FindIn(content).has_value();
     }
     std::string bytes(content);
     std::erase(bytes, '\0');

@@ -74,6 +74,9 @@ class FollowedFile {
   FollowedFile(Repo& repo, git::CommitTable& table, std::string path)
       : repo_(repo), table_(table), paths_{std::move(path)}, may_change_(MayChangeAnyOf(paths_)) {}
 
+  // True if one process for the whole walk is cheaper, or if a folder and the file share a name.
+  bool has_given_up() const { return has_given_up_; }
+
   // Returns the name of the file in `node`, or nullopt if that commit is not listed.
   Result<std::optional<std::string>> Take(const CommitNode& node) {
     CommitNode* const parent = node.parents.empty() ? nullptr : node.parents.front();
@@ -85,14 +88,19 @@ class FollowedFile {
     int changes = 0;
     bool is_added = false;
     const Visit<Change> count = [&](const Change& change) -> Status {
-      is_added = change.kind == Change::Kind::kAdded && change.after.path == paths_.front();
+      is_added =
+          is_added || (change.kind == Change::Kind::kAdded && change.after.path == paths_.front());
       return ++changes > 1 ? Enough() : Ok();
     };
     const ObjectId before = parent != nullptr ? parent->tree : repo_.empty_tree();
     QUORATE_TRY(UntilEnough(ForEachChange(repo_, before, node.tree, paths_, count)));
     const std::optional<std::string> name =
         changes > 0 ? std::optional(paths_.front()) : std::nullopt;
-    if (changes == 1 && is_added && parent != nullptr) {
+    if (is_added && parent != nullptr) {
+      has_given_up_ = changes > 1 || ++processes_ > kProcessesMax;
+      if (has_given_up_) {
+        return Enough();
+      }
       paths_.front() = QUORATE_TRY(AskGitForFormerPath(repo_, node.id, *name));
       may_change_ = MayChangeAnyOf(paths_);
     }
@@ -100,10 +108,14 @@ class FollowedFile {
   }
 
  private:
+  static constexpr int kProcessesMax = 8;
+
   Repo& repo_;
   git::CommitTable& table_;
   std::vector<std::string> paths_;  // It has only the present name.
   git::CommitGraph::MayChange may_change_;
+  int processes_ = 0;
+  bool has_given_up_ = false;
 };
 
 Status AddTips(Repo& repo, const RevisionSet& set, git::CommitTable& table, HistoryWalk& walk) {
@@ -171,6 +183,13 @@ Status WalkCommits(Repo& repo, const RevisionSet& set, const WalkOptions& option
     }
     return !visited || shown - options.skip == options.count_max ? Enough() : Ok();
   })));
+  if (followed && followed->has_given_up()) {
+    const std::uint64_t listed = shown - std::min(shown, options.skip);
+    WalkOptions rest = options;
+    rest.skip += listed;
+    rest.count_max = options.count_max.transform([listed](auto count) { return count - listed; });
+    return AskGitForLog(repo, set, rest, visit);
+  }
   for (auto walked = reversed.rbegin(); walked != reversed.rend(); ++walked) {
     QUORATE_TRY(visit(*walked));
   }

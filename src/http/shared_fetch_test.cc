@@ -262,7 +262,8 @@ class SharedArchiveTest : public SharedFetchTest {
   // The script stands for `git archive`, and also answers `git version`.
   SharedArchiveTest() {
     children_.RunInPlace("[ -e " + asked_ + " ] || { : >" + asked_ +
-                         "; echo version; exit; }; printf '0008NAK\\n'; while [ ! -e " + proceed_ +
+                         "; echo version; exit; }; echo >>" + asked_ +
+                         "; printf '0008NAK\\n'; while [ ! -e " + proceed_ +
                          " ]; do sleep 0.01; done; head -c 3145728 /dev/zero; printf END");
   }
 
@@ -272,7 +273,7 @@ class SharedArchiveTest : public SharedFetchTest {
     EXPECT_THAT(client->ReadUntil("NAK\n"), EndsWith("0008NAK\n"));
     return client;
   }
-  double archives() const { return started() - 1; }
+  std::size_t archives() { return files_.ReadFile(asked_).value().size(); }
 
   const std::string asked_ = folder_.path() + "/asked";
 };
@@ -285,21 +286,21 @@ TEST_F(SharedArchiveTest, EqualDownloadsShareOneProcessAndTheFirstClientMayLeave
 
   EXPECT_EQ(ReadRest(*second), 3U << 20);
   EXPECT_EQ(ReadRest(*Download()), 3U << 20);
-  EXPECT_EQ(archives(), 1);
+  EXPECT_EQ(archives(), 1U);
 }
 
 TEST_F(SharedArchiveTest, AnotherFormatOrAnotherRepositoryOfTheSameNameHasItsOwnAnswer) {
   Continue();
   ReadRest(*Download());
   ReadRest(*Download("/a.git/archive/main.zip"));
-  EXPECT_EQ(archives(), 2);
+  EXPECT_EQ(archives(), 2U);
 
   ASSERT_TRUE(world_.Delete("a"));
   ASSERT_TRUE(world_.Create("a"));
   Push({kZero + " " + commit_ + " refs/heads/main"},
        git::MakeSmallPush(git::ObjectFormat::kSha1, "one").pack);
   ReadRest(*Download());
-  EXPECT_EQ(archives(), 3);
+  EXPECT_EQ(archives(), 3U);
 }
 
 TEST_F(SharedArchiveTest, AFullDiskStopsNoDownload) {

@@ -152,9 +152,9 @@ test_expect_success 'equal downloads share an archive, until a purge erases one 
   echo hunter2 >leak/password && git -C leak add . && git -C leak commit --quiet --message leak && git -C leak push --quiet "$url/team/leak.git" HEAD:refs/heads/topic &&
   path=team/leak/archive/$(git -C leak rev-parse HEAD).tar && get "$path" >first.tar && hits=$(metric quorate_pack_cache_hits_total) &&
   get "$path" | cmp - first.tar && same "$(metric quorate_pack_cache_hits_total)" $((hits + 1)) &&
-  eventually grep --recursive --quiet hunter2 data-1/views &&
+  eventually grep --recursive --quiet hunter2 "$work/data-1/views" &&
   git -C leak push --quiet "$url/team/leak.git" :topic && quorate repo purge team/leak "$(git -C leak rev-parse HEAD:password)" &&
-  same "$(status_of "$path")" 404 && eventually test_must_fail grep --recursive --quiet hunter2 data-1/views'
+  same "$(status_of "$path")" 404 && eventually test_must_fail grep --recursive --quiet hunter2 "$work/data-1/views"'
 
 test_expect_success 'a private download asks for a password, and looks like a missing one to strangers' '
   url=${url_of[1]} && ann=$(quorate user create ann --admin | sed -n "s/^token: //p") &&

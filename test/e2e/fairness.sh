@@ -64,8 +64,13 @@ test_expect_success 'readers that fit only one at a time all get the same answer
 test_expect_success 'a lone query that outgrows the budget is told so' '
   wide 150 && curl --silent "$url$repository/diff?rev=wide" >refusal && grep "needs at least .* limits.memory_bytes allows one 60 MiB" refusal'
 
+test_expect_success 'stalled readers of one archive hold no process, and their memory counts' '
+  stall 30 "archive?format=tar" && eventually top_shows "^ +1 +30 +0 +0 +15 MiB .* 192.0.2.7$" && leave'
+
 test_expect_success 'one caller leaves the last process to the others' '
-  stall 30 "archive?format=tar" && eventually top_shows "^ +1 +30 +29 +1 .* 192.0.2.7$" &&
+  huge=$(head -c 20M /dev/urandom | git -C src hash-object -w --stdin) && tree=$(printf "100644 blob $huge\thuge\n" | git -C src mktree) &&
+  git -C src push --quiet "$url/p.git" "$(git -C src commit-tree -m huge "$tree"):refs/heads/huge" &&
+  stall 30 "file?rev=huge&path=huge" && eventually top_shows "^ +1 +30 +29 +1 .* 192.0.2.7$" &&
   curl --silent --fail --max-time 50 --header "X-Forwarded-For: 192.0.2.7" "$url$repository/refs" >refs.json &&
   get "archive?format=tar" >all.tar && tar --list --file all.tar >names && grep --quiet noise names && leave'
 

@@ -90,12 +90,17 @@ void StartFilling(const DownloadSource& source, const DownloadWriter& write,
 Status ReadSpool(const DownloadSource& source, PackSpool::Reader& reader, const query::Sink& sink) {
   Worker& worker = source.worker;
   const std::stop_callback on_gone(worker.cancelled(), [&reader] { reader.Cancel(); });
+  query::MemoryCharge held;
   for (;;) {
     const PackSpool::Piece piece = QUORATE_TRY(
         worker.fiber().Await<Result<PackSpool::Piece>>([&reader] { return reader.Next(); }));
     if (piece.bytes.empty()) {
       const std::optional<Error> failure = reader.end().refusal;
       return failure ? Status(*failure) : Ok();
+    }
+    // Only now, because readers that wait for the filler must leave the memory to its process.
+    if (held == nullptr) {
+      held = QUORATE_TRY(worker.Charge(PackSpool::kSegmentBytes));
     }
     QUORATE_TRY(source.repo.host().Pace());
     QUORATE_TRY(sink(piece.bytes));

@@ -1,7 +1,7 @@
 // Equal downloads share one answer through the PackCache, as equal clones do.
 //
-// The first request starts a fiber that fills the spool. That fiber belongs to no client: it works
-// at the speed of the fastest reader, and ends soon after the last one has left.
+// The first request starts a fiber that fills the spool. That fiber belongs to no client: it runs
+// ahead of slow readers as far as the spool allows, and ends soon after the last one has left.
 #pragma once
 
 #include <functional>

@@ -473,7 +473,13 @@ TEST_F(ClusterFamilyTest, AFamilyThatIsDamagedEverywhereServesWhatItCanUntilOneF
     ASSERT_TRUE(CountsDamaged(node, 3));
     EXPECT_EQ(nodes_[node]->logger.Count("replica fenced"), 0U);
   }
-  EXPECT_TRUE(Write(*nodes_[1], "c", "k", "2"));
+  // The node that compares first serves. The others have met the damage in its check, and begin their own a minute later.
+  const auto serves = [](const auto& node) { return node->Find("c").has_value(); };
+  EXPECT_TRUE(Eventually([&] { return std::ranges::any_of(nodes_, serves); }));
+  std::this_thread::sleep_for(std::chrono::minutes(1));
+  for (const std::size_t node : {0U, 1U, 2U}) {
+    EXPECT_TRUE(Write(*nodes_[node], "c", "k", std::to_string(node)));
+  }
 
   std::filesystem::rename(intact, pack);
   ASSERT_TRUE(nodes_[0]->node->replica_checks().Run(*Open(*nodes_[0], "a"), {}));

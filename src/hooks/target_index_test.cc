@@ -15,7 +15,7 @@ class TargetIndexTest : public RepositoryTest {
  protected:
   void AddHook(const std::string& name, const std::string& scope) {
     ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").AddWebhook(
-        name, {.scope = scope, .url = "https://ci.example.org/"}));
+        name, {.url = "https://ci.example.org/", .scope = scope}));
     world_.node->metadata().ShareAccess();
   }
 };

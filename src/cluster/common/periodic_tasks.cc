@@ -60,7 +60,10 @@ void PeriodicTasks::Arm(Round& round, std::chrono::nanoseconds delay) {
       const MutexLock lock(mutex_);
       round.sleeps = false;
     }
+    const std::chrono::nanoseconds begun = deps_.clock.Monotonic();
     RunTasks(round);
+    // A long run may have reported at its beginning that it has work left.
+    deps_.rest->DisturbIf(deps_.clock.Monotonic() - begun >= Rest::kAwakeFor);
     if (!cancelled_ && !std::ranges::all_of(round.tasks, &Task::ended)) {
       Pause(round);
     }

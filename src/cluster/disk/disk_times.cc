@@ -9,8 +9,8 @@ namespace {
 constexpr std::uint64_t kSmallWorkBytesMax = 1 << 20;
 constexpr std::uint64_t kSlowestDiskBytesPerSecond = 2 << 20;
 constexpr std::chrono::seconds kMeasuredEvery(1);
-// It leaves kSyncSamplesMin samples within kSyncsKeptFor.
-constexpr std::chrono::seconds kMeasuredAtRestEvery(4);
+// Every second tick at rest finds it passed. That leaves kSyncSamplesMin samples within kSyncsKeptFor.
+constexpr std::chrono::milliseconds kMeasuredAtRestEvery(3500);
 // The median covers the syncs of this time, and older ones if there are too few.
 constexpr std::chrono::seconds kSyncsRecentFor(3);
 constexpr std::size_t kSyncSamplesMin = 3;
@@ -152,7 +152,7 @@ void DiskTimes::NoteSync(Volume& volume, const Open& sync, std::chrono::nanoseco
 std::vector<DiskTimes::State> DiskTimes::Tick(std::chrono::milliseconds elapsed) {
   const MutexLock lock(mutex_);
   const std::chrono::milliseconds skipped =
-      std::max(elapsed / kPeriod - 1, std::int64_t{0}) * kPeriod;
+      std::max((elapsed + kPeriod / 2) / kPeriod - 1, std::int64_t{0}) * kPeriod;
   now_ += kPeriod + skipped;
   std::vector<State> states;
   states.reserve(volumes_.size());
@@ -207,7 +207,7 @@ std::chrono::microseconds DiskTimes::MedianSync(Volume& volume) {
 }
 
 std::optional<std::string> DiskTimes::TakeFolderToProbe(bool at_rest) {
-  const std::chrono::seconds every = at_rest ? kMeasuredAtRestEvery : kMeasuredEvery;
+  const std::chrono::milliseconds every = at_rest ? kMeasuredAtRestEvery : kMeasuredEvery;
   const MutexLock lock(mutex_);
   // DATA itself needs no probe while it shares the file system of the log or of the objects.
   const bool data_is_apart = volumes_[1].mounted && volumes_[2].mounted;

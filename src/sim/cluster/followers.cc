@@ -23,7 +23,6 @@ SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
       scripts_({}, {.files = life.disk(), .children = life.world().children, .pool = hooks_pool_}) {
   archiver_.Start();
   if (targets.keep.count() > 0) {
-    cluster::World& world = life.world();
     restore_tester_.emplace(
         targets.archive.OpenFor(life), archive::RestoreTester::Options{.has_expiry = true},
         archive::RestoreTester::Deps{.metadata = life.node().metadata(),

@@ -398,23 +398,16 @@ void OtherNodes::NoteReach(NodeId node, bool alive, bool refused) {
   if (alive) {
     return;
   }
+  // A quiesced catalog has counted no time, but the link's silence may have outlasted its election timeout.
+  const auto is_silent = [&](const peer::PeerState& peer) {
+    return peer.node == node && peer.unreached_for() >= 2 * pace_->election_timeout();
+  };
+  const bool has_timed_out = joined_ && std::ranges::any_of(links_->Peers(), is_silent);
   for (const std::shared_ptr<Partition>& partition : base_.registry.List()) {
     partition->NoteUnreachable(node);
-    if (refused) {
+    if (refused || (has_timed_out && partition->id() == kMetaPartition)) {
       partition->ForgetLeader(node);
     }
-  }
-  // A quiesced catalog has counted no time, but the link's silence has outlasted its election timeout.
-  if (joined_ && !refused) {
-    ticking_.Post([this, node] {
-      const auto is_silent = [&](const peer::PeerState& peer) {
-        return peer.node == node && peer.unreached_for() >= 2 * pace_->election_timeout();
-      };
-      const std::shared_ptr<Partition> meta = base_.registry.Find(kMetaPartition);
-      if (meta != nullptr && std::ranges::any_of(links_->Peers(), is_silent)) {
-        meta->ForgetLeader(node);
-      }
-    });
   }
 }
 

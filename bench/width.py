@@ -167,7 +167,7 @@ def command_works(it: Subject) -> Iterator[Work]:
     yield Work("repo fork", lambda c: it.command("repo", "fork", it.name, f"forks/{c}"),
                lambda c: run("git", "clone", "--bare", it.peer, it.folder / f"fork-{c}"), None)
     yield Work("repo fsck", lambda _: it.command("repo", "fsck", it.name), it.stock(lambda _: ["fsck", "--full"]))
-    yield Work("repo gc", lambda _: it.command("repo", "gc", it.name), it.stock(lambda _: ["gc"]))
+    yield Work("repo gc of a packed repository", lambda _: it.command("repo", "gc", it.name), it.stock(lambda _: ["gc"]))
 
 
 def ssh_works(it: Subject, key: str) -> Iterator[Work]:

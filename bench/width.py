@@ -38,7 +38,9 @@ class Work:
 
 
 def run(*words: object, given: bytes = b"", variables: dict[str, str] | None = None) -> None:
-    done = subprocess.run(list(map(str, words)), input=given, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, env=os.environ | (variables or {}))
+    done = subprocess.run(
+        list(map(str, words)), input=given, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, env=os.environ | (variables or {}), check=False
+    )
     if done.returncode:
         sys.exit(f"{' '.join(map(str, words))}: {done.stderr.decode()}")
 
@@ -95,11 +97,17 @@ def api_works(it: Subject) -> Iterator[Work]:
     yield Work("file", lambda c: it.get("file", rev=c, path=it.file), it.stock(lambda c: ["cat-file", "blob", f"{c}:{it.file}"]))
     yield Work("history", lambda c: it.get("commits", rev=c), it.stock(lambda c: ["log", "-50", c]))
     yield Work("history of a file", lambda c: it.get_all("commits", rev=c, path=it.file, limit=500), it.stock(lambda c: ["log", c, "--", it.file]))
-    yield Work("history across renames", lambda c: it.get_all("commits", rev=c, path=it.file, limit=500, follow="true"),
-               it.stock(lambda c: ["log", "--follow", c, "--", it.file]))
+    yield Work(
+        "history across renames",
+        lambda c: it.get_all("commits", rev=c, path=it.file, limit=500, follow="true"),
+        it.stock(lambda c: ["log", "--follow", c, "--", it.file]),
+    )
     yield Work("diff of a commit", lambda c: it.get_all("diff", rev=c, limit=1000), it.stock(lambda c: ["diff", f"{c}^", c]))
-    yield Work(f"diff of {WIDE_COMMITS} commits", lambda c: it.get_all("diff", rev=c, base=it.earlier(c), limit=1000),
-               it.stock(lambda c: ["diff", it.earlier(c), c]))
+    yield Work(
+        f"diff of {WIDE_COMMITS} commits",
+        lambda c: it.get_all("diff", rev=c, base=it.earlier(c), limit=1000),
+        it.stock(lambda c: ["diff", it.earlier(c), c]),
+    )
     yield Work("blame", lambda c: it.get_all("blame", rev=c, path=it.file, limit=10_000), it.stock(lambda c: ["blame", "-p", c, "--", it.file]))
     yield Work("search", lambda c: it.get_all("search", rev=c, q=WORD, limit=1000), it.stock(lambda c: ["grep", "-inIF", WORD, c]))
     for kind in ("tar.gz", "zip"):
@@ -108,6 +116,7 @@ def api_works(it: Subject) -> Iterator[Work]:
 
 def archive_works(it: Subject, kind: str) -> Iterator[Work]:
     """A new archive has no target, because Git must write it to keep the checksums."""
+
     def download(commit: str) -> None:
         it.get("archive", rev=commit, format=kind)
 
@@ -118,18 +127,28 @@ def archive_works(it: Subject, kind: str) -> Iterator[Work]:
 
 def gitaly_works(it: Subject) -> Iterator[Work]:
     """The part `queries` has the small calls."""
-    yield Work("history across renames", lambda c: it.call("CommitService/FindCommits", {2: c, 3: 100_000, 5: it.file, 6: True}),
-               it.stock(lambda c: ["log", "--follow", c, "--", it.file]))
-    yield Work(f"diff of {WIDE_COMMITS} commits", lambda c: it.call("DiffService/CommitDiff", {2: it.earlier(c), 3: c}),
-               it.stock(lambda c: ["diff", "--patch", "--raw", "--find-renames=30%", it.earlier(c), c]))
+    yield Work(
+        "history across renames",
+        lambda c: it.call("CommitService/FindCommits", {2: c, 3: 100_000, 5: it.file, 6: True}),
+        it.stock(lambda c: ["log", "--follow", c, "--", it.file]),
+    )
+    yield Work(
+        f"diff of {WIDE_COMMITS} commits",
+        lambda c: it.call("DiffService/CommitDiff", {2: it.earlier(c), 3: c}),
+        it.stock(lambda c: ["diff", "--patch", "--raw", "--find-renames=30%", it.earlier(c), c]),
+    )
     yield Work("blame", lambda c: it.call("CommitService/RawBlame", {2: c, 3: it.file}), it.stock(lambda c: ["blame", "-p", c, "--", it.file]))
-    yield Work("search", lambda c: it.call("RepositoryService/SearchFilesByContent", {2: WORD, 3: c}),
-               it.stock(lambda c: ["grep", "-inIP", "--context=2", WORD, c]))
+    yield Work(
+        "search",
+        lambda c: it.call("RepositoryService/SearchFilesByContent", {2: WORD, 3: c}),
+        it.stock(lambda c: ["grep", "-inIP", "--context=2", WORD, c]),
+    )
     yield Work("tar.gz", lambda c: it.call("RepositoryService/GetArchive", {2: c, 4: 2}), it.stock(lambda c: ["archive", "--format=tar.gz", c]), None)
 
 
 def fetch_works(it: Subject, send: Callable[[bytes], object]) -> Iterator[Work]:
     """Both sides get the same request, so no client's work counts."""
+
     def work(name: str, request: Callable[[str], bytes]) -> Work:
         stock = ["git", "-c", "uploadpack.allowAnySHA1InWant=true", "upload-pack", "--stateless-rpc", it.peer]
         return Work(name, lambda c: send(request(c)), lambda c: run(*stock, given=request(c), variables={"GIT_PROTOCOL": "version=2"}))
@@ -159,32 +178,59 @@ def lfs_works(it: Subject, megabytes: int) -> Iterator[Work]:
         run("dd", f"if={path}", f"of={path}.copy", "bs=1M", "conv=fsync")
 
     yield Work(f"LFS upload of {megabytes} MB", upload, hash_and_copy, None, prepare=lambda _: digests.append(make_file(path, megabytes)))
-    yield Work(f"LFS download of {megabytes} MB", lambda _: urllib.request.urlopen(file_url(it.server, it.name, digests[-1])).read(),
-               lambda _: run("openssl", "sha256", path), None)
+    yield Work(
+        f"LFS download of {megabytes} MB",
+        lambda _: urllib.request.urlopen(file_url(it.server, it.name, digests[-1])).read(),
+        lambda _: run("openssl", "sha256", path),
+        None,
+    )
 
 
 def command_works(it: Subject) -> Iterator[Work]:
-    yield Work("repo fork", lambda c: it.command("repo", "fork", it.name, f"forks/{c}"),
-               lambda c: run("git", "clone", "--bare", it.peer, it.folder / f"fork-{c}"), None)
+    yield Work(
+        "repo fork",
+        lambda c: it.command("repo", "fork", it.name, f"forks/{c}"),
+        lambda c: run("git", "clone", "--bare", it.peer, it.folder / f"fork-{c}"),
+        None,
+    )
     yield Work("repo fsck", lambda _: it.command("repo", "fsck", it.name), it.stock(lambda _: ["fsck", "--full"]))
     yield Work("repo gc of a packed repository", lambda _: it.command("repo", "gc", it.name), it.stock(lambda _: ["gc"]))
 
 
 def ssh_works(it: Subject, key: str) -> Iterator[Work]:
     """Runs the programs that sshd would start, without sshd, which costs both sides the same."""
+
     def session(command: str, request: bytes) -> None:
-        run(it.server.binary.parents[1] / "ssh/quorate-ssh", "session", key, given=request,
-            variables={"QUORATE_SSH_SOCKET": str(it.server.folder / "ssh.sock"), "SSH_ORIGINAL_COMMAND": command, "GIT_PROTOCOL": "version=2"})
+        run(
+            it.server.binary.parents[1] / "ssh/quorate-ssh",
+            "session",
+            key,
+            given=request,
+            variables={"QUORATE_SSH_SOCKET": str(it.server.folder / "ssh.sock"), "SSH_ORIGINAL_COMMAND": command, "GIT_PROTOCOL": "version=2"},
+        )
 
     def push(commit: str) -> bytes:
         line = f"{'0' * len(commit)} {commit} refs/heads/main\0 report-status"
         return f"{len(line) + 4:04x}{line}0000".encode() + next(it.peer.glob("objects/pack/*.pack")).read_bytes()
 
     yield from fetch_works(it, lambda request: session(f"git-upload-pack '{it.name}.git'", request))
-    yield Work("first push", lambda c: session(f"git-receive-pack 'pushed/{c}.git'", push(c)),
-               lambda c: run("git", "-c", "receive.fsckObjects=true", "-c", "receive.fsck.zeroPaddedFilemode=ignore", "-c", "receive.autogc=false",
-                             "receive-pack", it.folder / f"pushed-{c}", given=push(c)),
-               prepare=lambda c: git("init", "--quiet", "--bare", str(it.folder / f"pushed-{c}")))
+    yield Work(
+        "first push",
+        lambda c: session(f"git-receive-pack 'pushed/{c}.git'", push(c)),
+        lambda c: run(
+            "git",
+            "-c",
+            "receive.fsckObjects=true",
+            "-c",
+            "receive.fsck.zeroPaddedFilemode=ignore",
+            "-c",
+            "receive.autogc=false",
+            "receive-pack",
+            it.folder / f"pushed-{c}",
+            given=push(c),
+        ),
+        prepare=lambda c: git("init", "--quiet", "--bare", str(it.folder / f"pushed-{c}")),
+    )
 
 
 def add_key(it: Subject) -> str:
@@ -198,6 +244,7 @@ def add_key(it: Subject) -> str:
 
 def measure(bench: Bench, it: Subject, interface: str, works: Iterator[Work], seconds: float) -> None:
     """The sides alternate for each commit, until the stock command has used `seconds`."""
+
     def cost(server: Quorate, step: Step, commit: str) -> float:
         before = server.cpu_seconds() + children_seconds()
         step(commit)
@@ -216,20 +263,33 @@ def measure(bench: Bench, it: Subject, interface: str, works: Iterator[Work], se
                 break
         if interface == "gRPC":
             it.storage.check()
-        bench.row(f"{it.name}, {interface}: {work.name}", f"{ours / stock:.2f}x", f"<= {work.target}x" if work.target else "",
-                  f"{ours / steps * 1000:.1f} ms / {stock / steps * 1000:.1f} ms", ours / stock <= work.target if work.target else None)
+        bench.row(
+            f"{it.name}, {interface}: {work.name}",
+            f"{ours / stock:.2f}x",
+            f"<= {work.target}x" if work.target else "",
+            f"{ours / steps * 1000:.1f} ms / {stock / steps * 1000:.1f} ms",
+            ours / stock <= work.target if work.target else None,
+        )
 
 
-def width_rows(bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], source: pathlib.Path, revision: str,
-               steps: int) -> None:
+def width_rows(
+    bench: Bench, binary: pathlib.Path, folder: pathlib.Path, servers: list[Server], source: pathlib.Path, revision: str, steps: int
+) -> None:
     storage = Storage(binary, folder / "server", config=f'[ssh]\nsocket = "{folder}/server/ssh.sock"\n')
     servers.append(storage.server)
     make_monorepo(folder / "generated", files=200, commits=300)
-    subjects = {Subject("small", folder / "generated", "main", folder / "small", storage, steps): 1,
-                Subject("large", source, revision, folder / "large", storage, steps): 100}
+    subjects = {
+        Subject("small", folder / "generated", "main", folder / "small", storage, steps): 1,
+        Subject("large", source, revision, folder / "large", storage, steps): 100,
+    }
     for it, megabytes in subjects.items():
-        for interface, works in (("API", api_works(it)), ("gRPC", gitaly_works(it)), ("HTTP", http_works(it)), ("HTTP", lfs_works(it, megabytes)),
-                                 ("command", command_works(it))):
+        for interface, works in (
+            ("API", api_works(it)),
+            ("gRPC", gitaly_works(it)),
+            ("HTTP", http_works(it)),
+            ("HTTP", lfs_works(it, megabytes)),
+            ("command", command_works(it)),
+        ):
             measure(bench, it, interface, works, bench.seconds / 2)
     key = add_key(next(iter(subjects)))
     for it in subjects:

@@ -229,7 +229,7 @@ Node::Node(std::unique_ptr<Impl> impl) : impl_(std::move(impl)), metadata_(*impl
 
 Node::~Node() = default;
 
-Result<std::unique_ptr<Node>> Node::Open(NodeOptions options, NodeEnv env) {
+Result<std::unique_ptr<Node>> Node::Open(NodeOptions options, const NodeEnv& env) {
   auto impl = std::make_unique<Impl>(std::move(options), env);
   Status opened = impl->Open();
   if (!opened) {

@@ -27,7 +27,7 @@ class Node {
   // Fails with kAlreadyExists if another process holds the LOCK, with kInvalidArgument for an
   // unknown VERSION, and with kCorruption or other codes. The caller should print the message and
   // end the process.
-  static Result<std::unique_ptr<Node>> Open(NodeOptions options, NodeEnv env);
+  static Result<std::unique_ptr<Node>> Open(NodeOptions options, const NodeEnv& env);
   ~Node();
 
   const Metadata& metadata() const { return metadata_; }

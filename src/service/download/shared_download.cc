@@ -71,7 +71,7 @@ class DownloadFiller {
   const txn::Snapshot snapshot_;
   const DownloadWriter write_;
   const std::shared_ptr<PackSpool> spool_;
-  const std::function<bool()> reserve_ = [this] { return services_.packs.Reserve(); };
+  const std::function<bool()> reserve_ = std::bind_front(&PackCache::Reserve, &services_.packs);
   std::stop_source abandoned_;
   std::span<char> space_;  // The rest of the buffer from FreeBuffer().
   bool is_empty_ = true;

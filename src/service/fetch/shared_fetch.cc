@@ -1,5 +1,6 @@
 #include "service/fetch/shared_fetch.h"
 
+#include <functional>
 #include <stop_token>
 #include <utility>
 
@@ -83,7 +84,7 @@ class Filler {
   const Services& services_;
   const SharedFetch fetch_;
   const std::shared_ptr<PackSpool> spool_;
-  const std::function<bool()> reserve_ = [this] { return services_.packs.Reserve(); };
+  const std::function<bool()> reserve_ = std::bind_front(&PackCache::Reserve, &services_.packs);
 };
 
 Awaitable<PackSpool::End> Filler::Answer() {

@@ -35,6 +35,8 @@ quorate_module(query
     files/function_line.h
     files/patch.h
     files/pathspec.h
+    files/renames.h
+    files/similarity.h
     files/tree.h
     history/ancestry.h
     history/decorations.h
@@ -86,6 +88,8 @@ quorate_module(query
     files/function_line.cc
     files/patch.cc
     files/pathspec.cc
+    files/renames.cc
+    files/similarity.cc
     files/tree.cc
     history/decorations.cc
     history/git_log.cc

@@ -1,6 +1,5 @@
 #include "query/files/changes.h"
 
-#include <absl/container/flat_hash_map.h>
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -13,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "query/files/renames.h"
 #include "query/files/tree.h"
 
 namespace quorate::query {
@@ -40,39 +40,6 @@ Change::Kind KindOf(const EntryPair& pair) {
   }
   return ((pair.mode_before ^ pair.mode_after) & git::kTypeMask) == 0 ? Change::Kind::kModified
                                                                       : Change::Kind::kTypeChanged;
-}
-
-// Returns false, and changes nothing, if Git must choose or measure.
-bool PairExactRenames(std::vector<Change>& changes) {
-  absl::flat_hash_map<ObjectId, Change*> deleted;
-  std::vector<Change*> added;
-  bool is_ambiguous = false;
-  for (Change& change : changes) {
-    if (change.kind == Change::Kind::kDeleted) {
-      is_ambiguous = !deleted.emplace(change.before.id, &change).second || is_ambiguous;
-    } else if (change.kind == Change::Kind::kAdded) {
-      added.push_back(&change);
-    }
-  }
-  std::vector<std::pair<Change*, Change*>> renames;
-  for (Change* const target : added) {
-    if (auto source = deleted.extract(target->after.id)) {
-      is_ambiguous = is_ambiguous ||
-                     ((source.mapped()->before.mode ^ target->after.mode) & git::kTypeMask) != 0;
-      renames.emplace_back(source.mapped(), target);
-    }
-  }
-  if (!added.empty() && (is_ambiguous || (!deleted.empty() && renames.size() < added.size()))) {
-    return false;
-  }
-  for (const auto& [source, target] : renames) {
-    target->kind = Change::Kind::kRenamed;
-    target->before = std::exchange(source->before, {});
-  }
-  std::erase_if(changes, [](const Change& change) {
-    return change.before.mode == 0 && change.after.mode == 0;
-  });
-  return true;
 }
 
 Error TooManyChanges() {
@@ -179,7 +146,8 @@ Result<ChangeList> FindChanges(Repo& repo, const ObjectId& before, const ObjectI
                  : changes.charge.Add(repo, 2 * (sizeof(Change) + change.after.path.size()));
     }));
   }
-  if (paths && (options.rename_score == 0 || PairExactRenames(changes))) {
+  if (paths && (options.rename_score == 0 ||
+                QUORATE_TRY(PairRenames(repo, options.rename_score, changes)))) {
     return changes;
   }
   changes = {};

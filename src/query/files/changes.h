@@ -54,7 +54,7 @@ inline constexpr std::size_t kChangesMax = 1'000'000;
 Status ForEachChange(Repo& repo, const ObjectId& before, const ObjectId& after,
                      const std::vector<std::string>& paths, const Visit<Change>& visit);
 
-// The same with renames and any pathspec. Asks Git unless all renames are exact and unambiguous.
+// The same with renames and any pathspec. Asks Git for wildcards, and to compare large files.
 Result<ChangeList> FindChanges(Repo& repo, const ObjectId& before, const ObjectId& after,
                                const ChangeOptions& options);
 

@@ -1,5 +1,6 @@
 #include "query/files/changes.h"
 
+#include <fmt/format.h>
 #include <gtest/gtest.h>
 
 #include <sstream>
@@ -27,33 +28,76 @@ std::string RawLineOf(const Change& change) {
   return line.str();
 }
 
+void ExpectChangesOfGit(TestRepo& test, const std::string& before, const std::string& after,
+                        const ChangeOptions& options) {
+  const std::string renames =
+      options.rename_score == 0 ? "--no-renames" : fmt::format("-M{}%", options.rename_score);
+  const Strings arguments = options.paths.Around({"diff-tree", "-r", renames, before, after});
+  Strings expected = LinesIn(test.git().Run(arguments).out);
+  for (std::string& line : expected) {
+    const std::size_t score = line.rfind(' ', line.find('\t')) + 2;
+    line.erase(score, line.find('\t') - score);
+  }
+  const std::vector<Change> changes =
+      FindChanges(test.repo(), test.TreeOf(before), test.TreeOf(after), options).value();
+  Strings found;
+  for (const Change& change : changes) {
+    found.push_back(RawLineOf(change));
+  }
+  EXPECT_EQ(found, expected) << ::testing::PrintToString(arguments);
+}
+
 TEST(ChangesTest, FindsTheChangesAndRenamesOfGit) {
   ForEachHistory([](RandomHistory& history) {
     for (int round = 0; round < 30; ++round) {
       const std::size_t number = 1 + history.Below(RandomHistory::kCommits - 1);
-      const std::string after = "c" + std::to_string(number);
-      const std::string before = "c" + std::to_string(number - 1);
       ChangeOptions options{.rename_score = round % 3 == 0 ? 0 : kRenameScore};
       if (round % 2 == 0) {
         options.paths.patterns = {history.AnyPathspec(), history.AnyPathspec()};
       }
-      const Strings arguments = options.paths.Around(
-          {"diff-tree", "-r", options.rename_score == 0 ? "--no-renames" : "-M", before, after});
-      Strings expected = history.Git(arguments);
-      for (std::string& line : expected) {
-        const std::size_t score = line.rfind(' ', line.find('\t')) + 2;
-        line.erase(score, line.find('\t') - score);
-      }
-      const std::vector<Change> changes = FindChanges(history.repo(), history.test().TreeOf(before),
-                                                      history.test().TreeOf(after), options)
-                                              .value();
-      Strings found;
-      for (const Change& change : changes) {
-        found.push_back(RawLineOf(change));
-      }
-      ASSERT_EQ(found, expected) << ::testing::PrintToString(arguments);
+      ExpectChangesOfGit(history.test(), "c" + std::to_string(number - 1),
+                         "c" + std::to_string(number), options);
     }
   });
+}
+
+// Few different lines and names make many candidates, and many equal scores.
+std::string CommitOfSimilarFiles(RandomHistory& random, const std::string& branch) {
+  std::string stream =
+      "commit refs/heads/" + branch + "\ncommitter C <c@example.com> 2 +0000\ndata 0\n";
+  for (int i = 0; i < 80; ++i) {
+    std::string content;
+    for (std::size_t lines = random.Below(9); lines > 0; --lines) {
+      content += random.AnyOf({"a\n", "b\n", "b\r\n", "word\n", "other\n", "\xff\xfe", "no end",
+                               std::string(70, 'x') + "\n", std::string("\0\n", 2)});
+    }
+    stream += fmt::format("M {} inline {}/{}/{}\n{}",
+                          random.AnyOf({"100644", "100644", "100644", "100755", "120000"}), branch,
+                          random.Below(3), random.Below(100), DataCommand(content));
+  }
+  return stream;
+}
+
+TEST(ChangesTest, ChoosesAmongSimilarFilesLikeGitWithoutAProcess) {
+  ForEachHistory([](RandomHistory& random) {
+    const std::string old = CommitOfSimilarFiles(random, "old");
+    TestRepo test(old + CommitOfSimilarFiles(random, "main"));
+    for (const int percent : {5, 30, 50, 90, 100}) {
+      ExpectChangesOfGit(test, "old", "main", {.rename_score = percent});
+      ExpectChangesOfGit(test, "main", "old", {.rename_score = percent});
+    }
+    EXPECT_EQ(test.processes(), 0);
+  });
+}
+
+TEST(ChangesTest, AProcessComparesLargeFiles) {
+  const std::string content(9 << 20, 'x');
+  TestRepo test(
+      CommitOfFiles({{"old", content}}) +
+      "commit refs/heads/next\ncommitter C <c@example.com> 2 +0000\ndata 0\nM 100644 inline new\n" +
+      DataCommand(content + "\n"));
+  ExpectChangesOfGit(test, "main", "next", {.rename_score = kRenameScore});
+  EXPECT_EQ(test.processes(), 1);
 }
 
 TEST(ChangesTest, APathWithASlashCoversASubmoduleButNoFile) {
@@ -68,18 +112,6 @@ TEST(ChangesTest, APathWithASlashCoversASubmoduleButNoFile) {
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(RawLineOf(changes[0]), test.git().Output({"diff-tree", before, after, "--", "a/"}));
   }
-}
-
-TEST(ChangesTest, AnExactRenameNeedsNoProcess) {
-  TestRepo test(CommitOfFiles({{"old", "text\n"}, {"other", "more\n"}}) +
-                "commit refs/heads/next\ncommitter C <c@example.com> 2 +0000\ndata 0\n"
-                "from refs/heads/main\nR old dir/new\n");
-  const std::vector<Change> changes =
-      FindChanges(test.repo(), test.TreeOf("main"), test.TreeOf("next"), {.rename_score = 50})
-          .value();
-  ASSERT_EQ(changes.size(), 1U);
-  EXPECT_TRUE(RawLineOf(changes[0]).ends_with(" R\told\tdir/new"));
-  EXPECT_EQ(test.processes(), 0);
 }
 
 }  // namespace

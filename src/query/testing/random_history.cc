@@ -18,10 +18,6 @@ const Strings& HistoryPaths() {
   return paths;
 }
 
-std::string DataCommand(const std::string& bytes) {
-  return "data " + std::to_string(bytes.size()) + "\n" + bytes + "\n";
-}
-
 template <class Files>
 void PutFile(Files& files, const std::string& path, typename Files::mapped_type file) {
   std::erase_if(files, [&path](const auto& other) {
@@ -141,6 +137,10 @@ std::string RandomHistory::Edited(const std::string& content) {
   }
   const std::string nul(Below(40) == 0 ? 1 : 0, '\0');
   return edited + (Below(6) == 0 ? "no end" : "") + nul;
+}
+
+std::string DataCommand(const std::string& bytes) {
+  return "data " + std::to_string(bytes.size()) + "\n" + bytes + "\n";
 }
 
 void ForEachHistory(const std::function<void(RandomHistory&)>& check) {

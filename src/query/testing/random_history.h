@@ -52,6 +52,9 @@ class RandomHistory {
   TestRepo test_;
 };
 
+// The command of `git fast-import` that carries these bytes.
+std::string DataCommand(const std::string& bytes);
+
 // Runs `check` on one history for each seed, until a check has failed.
 void ForEachHistory(const std::function<void(RandomHistory&)>& check);
 

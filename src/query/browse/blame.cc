@@ -274,7 +274,10 @@ Result<std::optional<IgnoredRevisions>> ReadIgnoredRevisions(Repo& repo, const O
 
 Status PageBlame(Repo& repo, const BlameRequest& request, const ListPageRange& page,
                  const Visit<BlamedLine>& visit) {
-  const Listing listing{{"blame", request.commit.ToHex(), request.file.path,
+  // Commits that do not change the file share one list.
+  const RevisionSet start =
+      QUORATE_TRY(FindBlameStart(repo, {.tips = {{.id = request.commit}}}, request.file.path));
+  const Listing listing{{"blame", start.tips.front().id.ToHex(), request.file.path,
                          request.declared_encoding, std::string(request.ignored_ids)},
                         ReadAhead::kAllAfterFirstPage,
                         [&](ListWriter& writer) { return ListBlame(repo, request, writer); }};

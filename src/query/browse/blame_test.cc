@@ -48,6 +48,26 @@ TEST(BlameTest, AllPagesNeedTwoProcesses) {
   EXPECT_EQ(test.processes(), 2);
 }
 
+TEST(BlameTest, ACommitOfOtherFilesSharesTheBlameOfItsParent) {
+  TestRepo test(CommitOfFiles({{"f", "1\n"}}) + CommitOfFiles({{"f", "1\n2\n"}}) +
+                CommitOfFiles({{"other", ""}}));
+  Strings counts;
+  for (const std::string revision : {"main", "main~", "main~2"}) {
+    const ObjectId commit =
+        *ObjectId::FromHex(test.repo().format(), test.git().Output({"rev-parse", revision}));
+    const ObjectId tree = *test.repo().Peel(commit, ObjectType::kTree).value();
+    int lines = 0;
+    ASSERT_TRUE(PageBlame(test.repo(), {commit, *FindEntry(test.repo(), tree, "f").value()},
+                          {{}, 10}, [&lines](const BlamedLine&) {
+                            lines += 1;
+                            return Ok();
+                          }));
+    counts.push_back(fmt::format("{} lines, {} processes", lines, test.processes()));
+  }
+  EXPECT_EQ(counts,
+            (Strings{"2 lines, 1 processes", "2 lines, 1 processes", "1 lines, 2 processes"}));
+}
+
 TEST(BlameTest, AnOriginHasThePathsBeforeARename) {
   const std::string kept(60, 'x');
   TestRepo test(CommitOfFiles({{"ä", kept + "\n1\n" + kept + "\n"}}) +

@@ -57,8 +57,25 @@ void AppendTips(const RevisionSet& set, GitCommand& command) {
   }
 }
 
-// A commit passes all blame to its first parent if that has the same file. A walk in process passes such commits much
-// faster than Git, so Git starts after them.
+}  // namespace
+
+Status CheckFitsIndex(Repo& repo, const ObjectId& id, const Visit<Entry>& visit) {
+  constexpr std::size_t kEntriesMax = 2'000'000;
+  constexpr std::size_t kPathBytesMax = 256 << 20;
+  const ObjectId tree = QUORATE_TRY(repo.Peel(id, ObjectType::kTree)).value_or(repo.empty_tree());
+  std::size_t entries = 0;
+  std::size_t bytes = 0;
+  return WalkTree(repo, tree, "", [&](const Entry& entry) -> Result<bool> {
+    bytes += entry.path.size();
+    if (++entries > kEntriesMax || bytes > kPathBytesMax) {
+      return Error(Code::kResourceExhausted,
+                   "the request needs a commit with at most 2,000,000 paths of 256 MiB together");
+    }
+    QUORATE_TRY(visit ? visit(entry) : Ok());
+    return true;
+  });
+}
+
 Result<RevisionSet> FindBlameStart(Repo& repo, const RevisionSet& set, const std::string& path) {
   RevisionSet start = set;
   if (set.tips.size() != 1 || set.tips.front().excluded || CleanPath(path) != path) {
@@ -78,25 +95,6 @@ Result<RevisionSet> FindBlameStart(Repo& repo, const RevisionSet& set, const std
     return Ok();
   }));
   return start;
-}
-
-}  // namespace
-
-Status CheckFitsIndex(Repo& repo, const ObjectId& id, const Visit<Entry>& visit) {
-  constexpr std::size_t kEntriesMax = 2'000'000;
-  constexpr std::size_t kPathBytesMax = 256 << 20;
-  const ObjectId tree = QUORATE_TRY(repo.Peel(id, ObjectType::kTree)).value_or(repo.empty_tree());
-  std::size_t entries = 0;
-  std::size_t bytes = 0;
-  return WalkTree(repo, tree, "", [&](const Entry& entry) -> Result<bool> {
-    bytes += entry.path.size();
-    if (++entries > kEntriesMax || bytes > kPathBytesMax) {
-      return Error(Code::kResourceExhausted,
-                   "the request needs a commit with at most 2,000,000 paths of 256 MiB together");
-    }
-    QUORATE_TRY(visit ? visit(entry) : Ok());
-    return true;
-  });
 }
 
 Status Blame(Repo& repo, const RevisionSet& set, const BlameOptions& options, const Sink& sink) {

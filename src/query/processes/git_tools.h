@@ -18,6 +18,9 @@ struct BlameOptions {
   std::string lines{};                   // "FIRST,LAST"; empty: all.
   std::optional<std::string> ignored{};  // The content of a file of revisions to ignore.
 };
+// Skips the commits on the line of first parents that do not change the file. They pass on all blame,
+// and a walk in process skips them much faster than Git.
+Result<RevisionSet> FindBlameStart(Repo& repo, const RevisionSet& set, const std::string& path);
 // In the format --porcelain.
 Status Blame(Repo& repo, const RevisionSet& set, const BlameOptions& options, const Sink& sink);
 

@@ -1,4 +1,4 @@
-# cmake -DPAGE=src/http/page -DHIGHLIGHT_JS=highlight.min.js -DOUTPUT=page_files.cc -P QuorateEmbed.cmake
+# cmake -DPAGE=src/http/page -DHIGHLIGHT_JS=highlight.min.js -DOPENAPI=docs/openapi.yaml -DOUTPUT=page_files.cc -P QuorateEmbed.cmake
 # Defines the constants of http/page_files.h.
 set(definitions "")
 
@@ -25,6 +25,7 @@ embed(kPageJs ${PAGE}/common/*.js ${PAGE}/server/*.js)
 embed(kBrowseJs ${PAGE}/browse/*.js)
 embed(kAccountJs ${PAGE}/account/*.js ${PAGE}/manage/*.js)
 embed(kHighlightJs ${HIGHLIGHT_JS} ${PAGE}/worker/*.js)
+embed(kOpenApiYaml ${OPENAPI})
 
 string(SHA256 digest "${definitions}")
 string(SUBSTRING ${digest} 0 12 digest)

@@ -6,6 +6,7 @@ info:
   version: v1
   description: >-
     The HTTP API of a Quorate node. docs/using/api.md explains it.
+    A generated client must send `Accept: application/json`, or jobs and `changes` answer with lines.
     A server without users needs no token, but serves only local clients. A JSON body has at most 64 KiB, except those of scripts and writes.
   license: {name: Apache-2.0}
 servers:
@@ -145,7 +146,7 @@ paths:
         '206': {description: The part that Range asks for}
         '304': {description: If-None-Match has the ETag}
         '412': {description: If-Match lacks the ETag}
-        default: {description: An error as text or JSON}
+        default: {$ref: '#/components/responses/DownloadError'}
   /{repository}/archive/{rev}.{format}:
     parameters:
       - {$ref: '#/components/parameters/repository'}
@@ -162,7 +163,7 @@ paths:
         '200': {description: OK, headers: {ETag: {schema: {type: string}}}, content: {'*/*': {schema: {type: string, format: binary}}}}
         '304': {description: If-None-Match has the ETag}
         '412': {description: If-Match lacks the ETag}
-        default: {description: An error as text or JSON}
+        default: {$ref: '#/components/responses/DownloadError'}
   /{repository}/info/lfs/authenticate:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
@@ -198,18 +199,20 @@ paths:
             application/vnd.git-lfs+json:
               schema:
                 type: object
+                required: [transfer, objects]
                 properties:
                   transfer: {type: string, enum: [basic]}
                   objects:
                     type: array
                     items:
                       type: object
+                      required: [oid, size]
                       properties:
                         oid: {type: string}
                         size: {type: integer}
                         authenticated: {type: boolean}
                         actions: {type: object, additionalProperties: {$ref: '#/components/schemas/LfsLink'}}
-                        error: {type: object, properties: {code: {type: integer}, message: {type: string}}}
+                        error: {type: object, required: [code, message], properties: {code: {type: integer}, message: {type: string}}}
         default: {$ref: '#/components/responses/LfsError'}
   /{repository}/info/lfs/objects/{oid}:
     parameters: [{$ref: '#/components/parameters/repository'}, {name: oid, in: path, required: true, schema: {type: string, pattern: '^[0-9a-f]{64}$'}}]
@@ -241,7 +244,7 @@ paths:
         - {name: limit, in: query, schema: {type: integer, minimum: 0}}
       responses:
         '200': {description: OK, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/LfsLockPage'}}}}
-        default: {description: An object with a message}
+        default: {$ref: '#/components/responses/LfsError'}
     post:
       operationId: lock
       tags: [git]
@@ -250,7 +253,7 @@ paths:
       responses:
         '201': {description: Locked, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/OneLfsLock'}}}}
         '409': {description: The path has this lock, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/OneLfsLock'}}}}
-        default: {description: An object with a message}
+        default: {$ref: '#/components/responses/LfsError'}
   /{repository}/info/lfs/locks/verify:
     parameters: [{$ref: '#/components/parameters/repository'}]
     post:
@@ -260,7 +263,7 @@ paths:
       requestBody: {required: true, content: {application/vnd.git-lfs+json: {schema: {type: object, properties: {cursor: {type: string}, limit: {type: integer}}}}}}
       responses:
         '200': {description: OK, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/VerifiedLfsLocks'}}}}
-        default: {description: An object with a message}
+        default: {$ref: '#/components/responses/LfsError'}
   /{repository}/info/lfs/locks/{id}/unlock:
     parameters: [{$ref: '#/components/parameters/repository'}, {name: id, in: path, required: true, schema: {type: string}}]
     post:
@@ -270,7 +273,7 @@ paths:
       requestBody: {required: true, content: {application/vnd.git-lfs+json: {schema: {type: object, properties: {force: {type: boolean}}}}}}
       responses:
         '200': {description: OK, content: {application/vnd.git-lfs+json: {schema: {$ref: '#/components/schemas/OneLfsLock'}}}}
-        default: {description: An object with a message}
+        default: {$ref: '#/components/responses/LfsError'}
   /readyz:
     get:
       operationId: showReady
@@ -336,6 +339,17 @@ paths:
       summary: A file of the web UI
       security: []
       responses: {'200': {description: OK, content: {text/javascript: {schema: {type: string}}}}, default: {$ref: '#/components/responses/Text'}}
+  /api/v1/openapi.yaml:
+    get:
+      operationId: showOpenApi
+      tags: [server]
+      summary: Return the OpenAPI description of this release
+      description: '[Building on Quorate](using/building.md) generates clients from it.'
+      security: []
+      responses:
+        '200': {description: OK, content: {application/yaml: {schema: {type: string}}}}
+        '304': {description: If-None-Match has the ETag}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/server:
     get:
       operationId: showServer
@@ -345,7 +359,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {version: {type: string, description: 'The release'}, ssh: {type: boolean}, ssh_base: {type: string, nullable: true, description: 'Followed by `NAME.git`, it is a clone URL. Null without SSH'}, has_users: {type: boolean}, url: {type: string, description: 'The setting `server.url`'}, provider: {type: object, nullable: true, description: 'The provider for signing in, if there is one', properties: {name: {type: string}}}}}}}
+          content: {application/json: {schema: {type: object, required: [version, ssh, ssh_base, has_users, url, provider], properties: {version: {type: string, description: 'The release'}, ssh: {type: boolean}, ssh_base: {type: string, nullable: true, description: 'Followed by `NAME.git`, it is a clone URL. Null without SSH'}, has_users: {type: boolean}, url: {type: string, description: 'The setting `server.url`'}, provider: {type: object, nullable: true, description: 'The provider for signing in, if there is one', required: [name], properties: {name: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/refs:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -368,6 +382,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [repository, head, next, refs]
                 properties:
                   repository: {type: string, description: 'The present name'}
                   head: {type: string, nullable: true, description: 'The default branch'}
@@ -377,13 +392,14 @@ paths:
                     type: array
                     items:
                       type: object
+                      required: [ref, ref_escaped, id, peeled]
                       properties:
                         ref: {type: string}
                         ref_escaped: {type: string}
                         id: {type: string}
                         peeled: {type: string, nullable: true}
-                        commit: {type: object, nullable: true, description: Without message and message_cut, allOf: [{$ref: '#/components/schemas/Commit'}]}
-                        tag: {type: object, nullable: true, description: 'Describes an annotated tag. Its message has no signature', properties: {tagger: {$ref: '#/components/schemas/Person'}, message: {type: string}, message_cut: {type: boolean}}}
+                        commit: {type: object, nullable: true, allOf: [{$ref: '#/components/schemas/BriefCommit'}]}
+                        tag: {type: object, nullable: true, description: 'Describes an annotated tag. Its message has no signature', required: [tagger, message, message_cut], properties: {tagger: {$ref: '#/components/schemas/Person'}, message: {type: string}, message_cut: {type: boolean}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: moveRefs
@@ -462,8 +478,9 @@ paths:
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 50000, default: 50000}}
       responses:
         '200':
-          description: One line for each step. The last has the result or an error.
+          description: The result, or one line for each step. The last line has the result or an error.
           content:
+            application/json: {schema: {$ref: '#/components/schemas/LfsFilePage'}}
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/LfsFilePage'}}}]}
         default: {$ref: '#/components/responses/Error'}
@@ -476,10 +493,11 @@ paths:
       description: '`quorate repo info --json` adds the counts to `storage`, as `lfs_files_without_pointers` and `lfs_bytes_without_pointers`. `gc` removes these files on request.'
       responses:
         '200':
-          description: One line for each step. The last has the result or an error.
+          description: The result, or one line for each step. The last line has the result or an error.
           content:
+            application/json: {schema: {$ref: '#/components/schemas/LfsFileCount'}}
             application/x-ndjson:
-              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {type: object, properties: {files: {type: integer}, bytes: {type: integer}}}}}]}
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/LfsFileCount'}}}]}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/lfs/locks:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -526,7 +544,7 @@ paths:
               schema:
                 allOf:
                   - {$ref: '#/components/schemas/Page'}
-                  - {type: object, properties: {entries: {type: array, items: {$ref: '#/components/schemas/TreeEntry'}}, commits: {$ref: '#/components/schemas/CommitsById'}}}
+                  - {type: object, required: [entries, commits], properties: {entries: {type: array, items: {$ref: '#/components/schemas/TreeEntry'}}, commits: {$ref: '#/components/schemas/CommitsById'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/file:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -570,7 +588,7 @@ paths:
           content:
             application/json:
               schema:
-                allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {commit_count: {type: integer, description: 'The number of commits in all pages. Only the first page has it, and only with `base`'}, commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}}}]
+                allOf: [{$ref: '#/components/schemas/Page'}, {type: object, required: [commits], properties: {commit_count: {type: integer, description: 'The number of commits in all pages. Only the first page has it, and only with `base`'}, commits: {type: array, items: {$ref: '#/components/schemas/Commit'}}}}]
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: commitFiles
@@ -633,6 +651,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [repository, head, commit, base, file_count, files, next]
                 properties:
                   repository: {type: string}
                   head: {type: string, nullable: true}
@@ -746,7 +765,7 @@ paths:
               schema:
                 allOf:
                   - {$ref: '#/components/schemas/Page'}
-                  - {type: object, properties: {commits: {$ref: '#/components/schemas/CommitsById'}, encoding: {type: string, description: Absent for UTF-8}, encoding_guessed: {type: boolean}, ignored_revs: {$ref: '#/components/schemas/IgnoredRevisions'}, runs: {type: array, items: {$ref: '#/components/schemas/BlameRun'}}}}
+                  - {type: object, required: [commits, ignored_revs, runs], properties: {commits: {$ref: '#/components/schemas/CommitsById'}, encoding: {type: string, description: Absent for UTF-8}, encoding_guessed: {type: boolean}, ignored_revs: {$ref: '#/components/schemas/IgnoredRevisions'}, runs: {type: array, items: {$ref: '#/components/schemas/BlameRun'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/archive:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -775,11 +794,11 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
-          description: One line for each step. The last has the result or an error.
+          description: The result, or one line for each step. The last line has the result or an error.
           content:
+            application/json: {schema: {$ref: '#/components/schemas/RenewalResult'}}
             application/x-ndjson:
-              schema:
-                allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {type: object, properties: {lsn: {type: integer}}}}}]
+              schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/RenewalResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories:
     get:
@@ -791,7 +810,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {repositories: {type: array, items: {$ref: '#/components/schemas/Repository'}}, next: {type: integer, nullable: true}}}}}
+          content: {application/json: {schema: {type: object, required: [repositories], properties: {repositories: {type: array, items: {$ref: '#/components/schemas/Repository'}}, next: {type: integer, nullable: true}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: createRepository
@@ -848,7 +867,7 @@ paths:
         - {name: force, in: query, description: Also without a majority of its replicas, schema: {type: integer, enum: [0, 1]}}
         - {name: without_archive, in: query, description: Do not wait for the archive, schema: {type: integer, enum: [0, 1]}}
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {deleted: {type: string}, reserved_by: {type: array, description: 'The kinds of settings that keep the name reserved, if any', items: {type: string}}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [deleted], properties: {deleted: {type: string}, reserved_by: {type: array, description: 'The kinds of settings that keep the name reserved, if any', items: {type: string}}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/log:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -870,7 +889,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Page'}, {type: object, properties: {events: {type: array, items: {$ref: '#/components/schemas/Event'}}}}]}}}
+          content: {application/json: {schema: {type: object, required: [repository, head, events, next], properties: {repository: {type: string, description: The present name}, head: {type: string, nullable: true, description: The default branch}, is_mirror: {$ref: '#/components/schemas/IsMirror'}, events: {type: array, items: {$ref: '#/components/schemas/Event'}}, next: {$ref: '#/components/schemas/Next'}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/transactions/{id}:
     parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/id'}]
@@ -910,6 +929,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [applied, config, inherited]
                 properties:
                   applied: {type: integer}
                   config: {$ref: '#/components/schemas/Variables'}
@@ -930,6 +950,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [lsn, config]
                 properties:
                   lsn: {type: integer, description: '0 if nothing changed'}
                   config: {$ref: '#/components/schemas/Variables'}
@@ -954,7 +975,7 @@ paths:
         '200':
           description: OK
           content:
-            application/json: {schema: {type: object, properties: {name: {type: string}, values: {type: array, items: {type: string}}, lsn: {type: integer, description: '0 if nothing changed'}, warning: {type: string}}}}
+            application/json: {schema: {type: object, required: [name, values, lsn], properties: {name: {type: string}, values: {type: array, items: {type: string}}, lsn: {type: integer, description: '0 if nothing changed'}, warning: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/fork:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -965,7 +986,7 @@ paths:
       description: 'If a script refuses the fork, the status is 403 with the reason.'
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, reuse_name: {type: boolean, description: 'Take a former or reserved name, like a creation'}}}}}}
       responses:
-        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, from: {type: string}, warning: {type: string, description: 'The name exists in another letter case'}}}}}}
+        '201': {description: Created, content: {application/json: {schema: {type: object, required: [name, from], properties: {name: {type: string}, from: {type: string}, warning: {type: string, description: 'The name exists in another letter case'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/rename:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -984,6 +1005,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [name, from, gains, losses, hooks_begun, hooks_ended, rules_begun, rules_ended, nodes_not_told]
                 properties:
                   name: {type: string}
                   from: {type: string}
@@ -1008,8 +1030,9 @@ paths:
         content: {application/json: {schema: {type: object, properties: {prune_seconds: {type: integer, description: 'For how much running time of the cluster an object must have been unreachable. Default: ten days'}, without_archive: {type: boolean, description: 'Also prune objects that are not archived yet. This needs an administrator'}, unshare: {type: boolean, description: 'Also repack the packs that a fork shares. Every replica repacks, and the job fails if one cannot'}, lfs_without_pointers: {type: boolean, description: 'Also remove the LFS files that no pointer keeps'}}}}}
       responses:
         '200':
-          description: One line for each step. The last has the result or an error.
+          description: The result, or one line for each step. The last line has the result or an error.
           content:
+            application/json: {schema: {$ref: '#/components/schemas/RepackResult'}}
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/RepackResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
@@ -1023,8 +1046,9 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
       responses:
         '200':
-          description: One line for each step. The last has the result or an error.
+          description: The result, or one line for each step. The last line has the result or an error.
           content:
+            application/json: {schema: {$ref: '#/components/schemas/CheckResult'}}
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/CheckResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
@@ -1076,8 +1100,9 @@ paths:
         content: {application/json: {schema: {type: object, required: [objects], properties: {objects: {type: array, description: 'Full ids of objects or LFS files', items: {type: string}}}}}}
       responses:
         '200':
-          description: One line for each step. The last has the result or an error.
+          description: The result, or one line for each step. The last line has the result or an error.
           content:
+            application/json: {schema: {$ref: '#/components/schemas/PurgeResult'}}
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/PurgeResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
@@ -1098,8 +1123,9 @@ paths:
               properties: {from: {type: string, description: 'The name of the repository in the archive'}, until_unix_micros: {type: integer, description: 'Restore the changes up to this moment'}, approximate: {type: boolean, description: 'Do not fail if a wrong clock leaves the moment uncertain'}, lsn: {type: integer, description: 'Restore the changes up to this entry'}, archive: {type: string, description: 'A former archive, as the server sees it'}, key_file: {type: string, description: 'The key of that archive, as the server sees it'}}
       responses:
         '200':
-          description: One line for each step. The last has the result or an error.
+          description: The result, or one line for each step. The last line has the result or an error.
           content:
+            application/json: {schema: {$ref: '#/components/schemas/RestoreResult'}}
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/RestoreResult'}}}]}
         default: {$ref: '#/components/responses/Error'}
@@ -1112,7 +1138,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {consumers: {type: array, items: {$ref: '#/components/schemas/Consumer'}}}}}}
+          content: {application/json: {schema: {type: object, required: [consumers], properties: {consumers: {type: array, items: {$ref: '#/components/schemas/Consumer'}}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: createConsumer
@@ -1130,7 +1156,7 @@ paths:
       tags: [consumers]
       summary: Remove a consumer
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {removed: {type: string}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [removed], properties: {removed: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/consumers/{consumer}/ack:
     parameters: [{$ref: '#/components/parameters/repository'}, {$ref: '#/components/parameters/consumer'}]
@@ -1148,13 +1174,17 @@ paths:
       operationId: showChanges
       tags: [consumers]
       summary: Read the changes after the acknowledged one
-      description: 'The answer is empty if the wait ends without a change. Reading acknowledges nothing. An unknown consumer gets 404. One that was cut off gets 410 with `lost_first` and `lost_last`, until you create it again.'
+      description: 'The answer has no change if the wait ends without one. Reading acknowledges nothing. An unknown consumer gets 404. One that was cut off gets 410 with `lost_first` and `lost_last`, until you create it again.'
       parameters:
         - {name: consumer, in: query, required: true, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - {name: wait, in: query, description: Seconds to wait for a change, schema: {type: integer, minimum: 0, maximum: 60, default: 0}}
       responses:
-        '200': {description: One line for each transaction, content: {application/x-ndjson: {schema: {$ref: '#/components/schemas/Change'}}}}
+        '200':
+          description: 'One line for each transaction, or one document with `Accept: application/json`'
+          content:
+            application/json: {schema: {type: object, required: [changes], properties: {changes: {type: array, items: {$ref: '#/components/schemas/Change'}}}}}
+            application/x-ndjson: {schema: {$ref: '#/components/schemas/Change'}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/whoami:
     get:
@@ -1168,15 +1198,16 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [user, token, administrator, session, grants, may_create, create_on_push]
                 properties:
                   user: {type: string, nullable: true}
                   token: {type: string, nullable: true}
                   administrator: {type: boolean}
                   session: {type: boolean}
-                  grants: {type: array, description: 'The user''s grants with their full level, except those outside of the token''s scope', items: {type: object, properties: {scope: {type: string}, level: {type: string}, through: {type: string, description: 'The subject of the grant'}}}}
+                  grants: {type: array, description: 'The user''s grants with their full level, except those outside of the token''s scope', items: {type: object, required: [scope, level, through], properties: {scope: {type: string}, level: {type: string}, through: {type: string, description: 'The subject of the grant'}}}}
                   may_create: {type: array, description: 'The scopes in which this credential can create repositories', items: {type: string}}
                   create_on_push: {type: boolean}
-                  token_limits: {type: object, description: 'Present only if the token has any', properties: {level: {type: string}, scope: {type: string}}}
+                  token_limits: {type: object, description: 'Present only if the token has any', required: [level, scope], properties: {level: {type: string}, scope: {type: string}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/session:
     post:
@@ -1186,7 +1217,7 @@ paths:
       responses:
         '201':
           description: Created
-          content: {application/json: {schema: {type: object, properties: {user: {type: string}, expires_unix: {type: integer}}}}}
+          content: {application/json: {schema: {type: object, required: [user, expires_unix], properties: {user: {type: string}, expires_unix: {type: integer}}}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: deleteSession
@@ -1195,7 +1226,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {nodes_not_told: {type: array, items: {type: integer}}}}}}
+          content: {application/json: {schema: {type: object, required: [nodes_not_told], properties: {nodes_not_told: {type: array, items: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/session/provider:
     get:
@@ -1228,7 +1259,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {users: {type: array, items: {$ref: '#/components/schemas/User'}}}}}}
+          content: {application/json: {schema: {type: object, required: [users], properties: {users: {type: array, items: {$ref: '#/components/schemas/User'}}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: createUser
@@ -1253,6 +1284,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [name, token, first, expires_unix, nodes_not_told]
                 properties:
                   name: {type: string}
                   token: {type: string, nullable: true}
@@ -1276,6 +1308,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [name, nodes_not_told]
                 properties: {name: {type: string}, administrator: {type: boolean}, suspended: {type: boolean}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}
         default: {$ref: '#/components/responses/Error'}
     delete:
@@ -1289,13 +1322,14 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [deleted, nodes_not_told, webhooks, mirrors, rules, locks, complete]
                 properties:
                   deleted: {type: string}
                   nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}
-                  webhooks: {type: array, description: 'The webhooks that the user added. They pause until a `PATCH`, which may be empty, adopts them', items: {type: object, properties: {name: {type: string}, scope: {type: string}}}}
-                  mirrors: {type: array, description: 'The mirrors that the user added. Push mirrors pause until a `PATCH`, which may be empty, adopts them', items: {type: object, properties: {repository: {type: string}, name: {type: string}, direction: {type: string}, url: {type: string}}}}
-                  rules: {type: array, description: The rules of branches that name the user, items: {type: object, properties: {scope: {type: string}, pattern: {type: string}}}}
-                  locks: {type: array, description: The LFS locks of the user, items: {type: object, properties: {repository: {type: string}, path: {type: string}}}}
+                  webhooks: {type: array, description: 'The webhooks that the user added. They pause until a `PATCH`, which may be empty, adopts them', items: {type: object, required: [name, scope], properties: {name: {type: string}, scope: {type: string}}}}
+                  mirrors: {type: array, description: 'The mirrors that the user added. Push mirrors pause until a `PATCH`, which may be empty, adopts them', items: {type: object, required: [repository, name, direction, url], properties: {repository: {type: string}, name: {type: string}, direction: {type: string}, url: {type: string}}}}
+                  rules: {type: array, description: The rules of branches that name the user, items: {type: object, required: [scope, pattern], properties: {scope: {type: string}, pattern: {type: string}}}}
+                  locks: {type: array, description: The LFS locks of the user, items: {type: object, required: [repository, path], properties: {repository: {type: string}, path: {type: string}}}}
                   complete: {type: boolean, description: False if there may be further rules or locks}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}/tokens:
@@ -1307,7 +1341,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {tokens: {type: array, items: {$ref: '#/components/schemas/Token'}}}}}}
+          content: {application/json: {schema: {type: object, required: [tokens], properties: {tokens: {type: array, items: {$ref: '#/components/schemas/Token'}}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: createToken
@@ -1330,7 +1364,7 @@ paths:
         '201':
           description: Created
           content:
-            application/json: {schema: {type: object, properties: {name: {type: string}, token: {type: string}, expires_unix: {type: integer, nullable: true}, warning: {type: string}}}}
+            application/json: {schema: {type: object, required: [name, token, expires_unix], properties: {name: {type: string}, token: {type: string}, expires_unix: {type: integer, nullable: true}, warning: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}/tokens/{token}:
     parameters: [{$ref: '#/components/parameters/user'}, {$ref: '#/components/parameters/token'}]
@@ -1342,7 +1376,7 @@ paths:
         '200':
           description: OK
           content:
-            application/json: {schema: {type: object, properties: {revoked: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+            application/json: {schema: {type: object, required: [revoked, nodes_not_told], properties: {revoked: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}/keys:
     parameters: [{$ref: '#/components/parameters/user'}]
@@ -1357,7 +1391,8 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {keys: {type: array, items: {type: object, properties: {name: {type: string}, key: {type: string}, created_unix: {type: integer}, expires_unix: {type: integer, nullable: true}, suspended: {type: boolean}}}}}
+                required: [keys]
+                properties: {keys: {type: array, items: {type: object, required: [name, key, created_unix, expires_unix, suspended], properties: {name: {type: string}, key: {type: string}, created_unix: {type: integer}, expires_unix: {type: integer, nullable: true}, suspended: {type: boolean}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: addKey
@@ -1368,7 +1403,7 @@ paths:
         required: true
         content: {application/json: {schema: {type: object, required: [name, key], properties: {name: {type: string}, key: {type: string}}}}}
       responses:
-        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, expires_unix: {type: integer, nullable: true}}}}}}
+        '201': {description: Created, content: {application/json: {schema: {type: object, required: [name, expires_unix], properties: {name: {type: string}, expires_unix: {type: integer, nullable: true}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/users/{user}/keys/{key}:
     parameters: [{$ref: '#/components/parameters/user'}, {$ref: '#/components/parameters/key'}]
@@ -1380,7 +1415,7 @@ paths:
         '200':
           description: OK
           content:
-            application/json: {schema: {type: object, properties: {removed: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+            application/json: {schema: {type: object, required: [removed, nodes_not_told], properties: {removed: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/groups:
     get:
@@ -1394,7 +1429,8 @@ paths:
             application/json:
               schema:
                 type: object
-                properties: {groups: {type: array, items: {type: object, properties: {name: {type: string}, members: {type: array, items: {type: string}}}}}}
+                required: [groups]
+                properties: {groups: {type: array, items: {type: object, required: [name, members], properties: {name: {type: string}, members: {type: array, items: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: createGroup
@@ -1402,7 +1438,7 @@ paths:
       summary: Create a group
       requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
       responses:
-        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}}}}}}
+        '201': {description: Created, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/groups/{group}:
     parameters: [{$ref: '#/components/parameters/group'}]
@@ -1414,7 +1450,7 @@ paths:
         '200':
           description: OK
           content:
-            application/json: {schema: {type: object, properties: {deleted: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+            application/json: {schema: {type: object, required: [deleted, nodes_not_told], properties: {deleted: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/groups/{group}/members/{user}:
     parameters: [{$ref: '#/components/parameters/group'}, {$ref: '#/components/parameters/user'}]
@@ -1423,7 +1459,7 @@ paths:
       tags: [access]
       summary: Add a user to a group
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {added: {type: string}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [added], properties: {added: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: removeMember
@@ -1433,7 +1469,7 @@ paths:
         '200':
           description: OK
           content:
-            application/json: {schema: {type: object, properties: {removed: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+            application/json: {schema: {type: object, required: [removed, nodes_not_told], properties: {removed: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/grants:
     get:
@@ -1443,7 +1479,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}}}}}
+          content: {application/json: {schema: {type: object, required: [grants], properties: {grants: {type: array, items: {$ref: '#/components/schemas/Grant'}}}}}}
         default: {$ref: '#/components/responses/Error'}
     put:
       operationId: setGrant
@@ -1455,7 +1491,7 @@ paths:
           description: OK
           content:
             application/json:
-              schema: {allOf: [{$ref: '#/components/schemas/Grant'}, {type: object, properties: {nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}, warning: {type: string}}}]}
+              schema: {allOf: [{$ref: '#/components/schemas/Grant'}, {type: object, required: [nodes_not_told], properties: {nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}, warning: {type: string}}}]}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/webhooks:
     get:
@@ -1466,7 +1502,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {webhooks: {type: array, items: {$ref: '#/components/schemas/Webhook'}}}}}}
+          content: {application/json: {schema: {type: object, required: [webhooks], properties: {webhooks: {type: array, items: {$ref: '#/components/schemas/Webhook'}}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: addWebhook
@@ -1487,7 +1523,7 @@ paths:
                 authorization: {type: string, description: 'The value of the Authorization header, such as "Bearer TOKEN". Empty: none'}
                 on_refusal: {$ref: '#/components/schemas/OnRefusal'}
       responses:
-        '201': {description: Created, content: {application/json: {schema: {type: object, properties: {name: {type: string}, warning: {type: string, description: 'The scope matches nothing so far or is a former name, or the host is not allowed yet'}}}}}}
+        '201': {description: Created, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, warning: {type: string, description: 'The scope matches nothing so far or is a former name, or the host is not allowed yet'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/webhooks/{webhook}:
     parameters: [{$ref: '#/components/parameters/webhook'}]
@@ -1515,7 +1551,7 @@ paths:
       tags: [hooks]
       summary: Remove a webhook
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {removed: {type: string}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [removed], properties: {removed: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/webhooks/{webhook}/redeliver:
     parameters: [{$ref: '#/components/parameters/webhook'}]
@@ -1534,7 +1570,7 @@ paths:
               required: [repository]
               properties: {repository: {type: string}, from: {type: integer, description: 'An LSN. Without it, the events that wait'}}
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {webhook: {type: string}, repository: {type: string}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [webhook, repository], properties: {webhook: {type: string}, repository: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/webhooks/{webhook}/skip:
     parameters: [{$ref: '#/components/parameters/webhook'}]
@@ -1547,7 +1583,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {webhook: {type: string}, repository: {type: string}, lsn: {type: integer}}}}}
+          content: {application/json: {schema: {type: object, required: [webhook, repository, lsn], properties: {webhook: {type: string}, repository: {type: string}, lsn: {type: integer}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/hooks:
     get:
@@ -1557,7 +1593,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {hooks: {type: array, items: {$ref: '#/components/schemas/Script'}}}}}}
+          content: {application/json: {schema: {type: object, required: [hooks], properties: {hooks: {type: array, items: {$ref: '#/components/schemas/Script'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/hooks/{event}:
     parameters: [{$ref: '#/components/parameters/event'}]
@@ -1569,7 +1605,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Script'}, {type: object, properties: {script: {type: string}}}]}}}
+          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Script'}, {type: object, required: [script], properties: {script: {type: string}}}]}}}
         default: {$ref: '#/components/responses/Error'}
     put:
       operationId: setScript
@@ -1583,7 +1619,7 @@ paths:
           application/json:
             schema: {type: object, required: [script], properties: {script: {type: string}, on_refusal: {$ref: '#/components/schemas/OnRefusal'}}}
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [event, scope], properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: removeScript
@@ -1592,7 +1628,7 @@ paths:
       description: 'The route works only through the admin socket.'
       parameters: [{$ref: '#/components/parameters/scope'}]
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [event, scope], properties: {event: {type: string}, scope: {type: string}, warning: {type: string}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/mirrors:
     get:
@@ -1603,7 +1639,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {mirrors: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}}}}
+          content: {application/json: {schema: {type: object, required: [mirrors], properties: {mirrors: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: addMirror
@@ -1655,7 +1691,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {repository: {type: string}, removed: {type: string}}}}}
+          content: {application/json: {schema: {type: object, required: [repository, removed], properties: {repository: {type: string}, removed: {type: string}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/mirrors/{mirror}/sync:
     parameters: [{name: mirror, in: path, required: true, schema: {type: string}}]
@@ -1668,8 +1704,9 @@ paths:
       requestBody: {required: true, content: {application/json: {schema: {type: object, properties: {force: {type: boolean}}}}}}
       responses:
         '200':
-          description: One line for each step. The last has the result or an error.
+          description: The result, or one line for each step. The last line has the result or an error.
           content:
+            application/json: {schema: {$ref: '#/components/schemas/Mirror'}}
             application/x-ndjson:
               schema: {allOf: [{$ref: '#/components/schemas/JobLine'}, {type: object, properties: {result: {$ref: '#/components/schemas/Mirror'}}}]}
         default: {$ref: '#/components/responses/Error'}
@@ -1688,6 +1725,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [config, inherited, narrower]
                 properties:
                   config: {$ref: '#/components/schemas/Variables'}
                   inherited: {$ref: '#/components/schemas/Variables'}
@@ -1708,6 +1746,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [config, nodes_not_told]
                 properties:
                   config: {$ref: '#/components/schemas/Variables'}
                   nodes_not_told: {type: array, items: {type: integer}}
@@ -1721,7 +1760,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {quotas: {type: array, items: {$ref: '#/components/schemas/Quota'}}}}}}
+          content: {application/json: {schema: {type: object, required: [quotas], properties: {quotas: {type: array, items: {$ref: '#/components/schemas/Quota'}}}}}}
         default: {$ref: '#/components/responses/Error'}
     put:
       operationId: setQuota
@@ -1735,7 +1774,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Quota'}, {type: object, properties: {nodes_not_told: {type: array, items: {type: integer}}, warning: {type: string}}}]}}}
+          content: {application/json: {schema: {allOf: [{$ref: '#/components/schemas/Quota'}, {type: object, required: [nodes_not_told], properties: {nodes_not_told: {type: array, items: {type: integer}}, warning: {type: string}}}]}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: removeQuota
@@ -1746,7 +1785,7 @@ paths:
       responses:
         '200':
           description: OK
-          content: {application/json: {schema: {type: object, properties: {removed: {type: string}, nodes_not_told: {type: array, items: {type: integer}}}}}}
+          content: {application/json: {schema: {type: object, required: [removed, nodes_not_told], properties: {removed: {type: string}, nodes_not_told: {type: array, items: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster:
     get:
@@ -1771,7 +1810,7 @@ paths:
       description: 'A node that waits to join accepts the request only through its socket or from loopback. Before the bootstrap, all other routes but `/livez` answer 503. This one answers 503 if another node of `join` may belong to a cluster.'
       security: []
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {founded: {type: boolean, description: 'False if the cluster already exists'}, nodes: {type: integer, description: 'The number of nodes that waited'}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [founded, nodes], properties: {founded: {type: boolean, description: 'False if the cluster already exists'}, nodes: {type: integer, description: 'The number of nodes that waited'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/leader:
     post:
@@ -1783,7 +1822,7 @@ paths:
         required: true
         content: {application/json: {schema: {type: object, required: [partition, node], properties: {partition: {type: integer}, node: {type: integer}}}}}
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {partition: {type: integer}, leader: {type: integer}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [partition, leader], properties: {partition: {type: integer}, leader: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/move:
     post:
@@ -1799,7 +1838,7 @@ paths:
       responses:
         '202':
           description: Accepted
-          content: {application/json: {schema: {type: object, properties: {partition: {type: integer}, from: {type: integer}, to: {type: integer}}}}}
+          content: {application/json: {schema: {type: object, required: [partition, from, to], properties: {partition: {type: integer}, from: {type: integer}, to: {type: integer}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/top:
     get:
@@ -1814,11 +1853,13 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [nodes]
                 properties:
                   nodes:
                     type: array
                     items:
                       type: object
+                      required: [id]
                       properties:
                         id: {type: integer}
                         problem: {type: string}
@@ -1840,11 +1881,13 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [nodes]
                 properties:
                   nodes:
                     type: array
                     items:
                       type: object
+                      required: [id, answered, listens, gitlab_version, clock_ahead_seconds, problems, settings]
                       properties:
                         id: {type: integer}
                         answered: {type: boolean}
@@ -1866,7 +1909,7 @@ paths:
         required: true
         content: {application/json: {schema: {type: object, required: [replicas], properties: {replicas: {type: integer, enum: [3, 5]}}}}}
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {replicas: {type: integer}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [replicas], properties: {replicas: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/room:
     get:
@@ -1883,6 +1926,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [bytes, missing_bytes, short_nodes, unknown_nodes, unknown_repositories]
                 properties:
                   bytes: {type: integer, description: 'The space that the new replicas need'}
                   missing_bytes: {type: integer, description: 'The space that the `short_nodes` lack in all'}
@@ -1897,7 +1941,7 @@ paths:
       summary: Raise the cluster version
       description: 'Nothing changes if the version is the newest. A 503 names the nodes that are older or do not answer.'
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {before: {type: integer}, version: {type: integer}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [before, version], properties: {before: {type: integer}, version: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/recovery:
     get:
@@ -1906,7 +1950,7 @@ paths:
       summary: Summarize the survivors of a cluster without a majority
       description: 'The answer has what `quorate recover summary` prints, for each reachable node. The status is 409 if every repository has a majority. A 503 names a node that does not take part.'
       responses:
-        '200': {description: OK, content: {application/json: {schema: {type: object, properties: {summaries: {type: array, items: {type: object}}}}}}}
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [summaries], properties: {summaries: {type: array, items: {type: object, additionalProperties: {}}}}}}}}
         default: {$ref: '#/components/responses/Error'}
     post:
       operationId: beginRecovery
@@ -1917,7 +1961,7 @@ paths:
         required: true
         content: {application/json: {schema: {type: object, required: [survivors], properties: {survivors: {type: array, description: 'All reachable nodes', items: {type: integer}}, histories: {type: array, description: 'Choices such as `"1"` and `"group/project=4"`', items: {type: string}}}}}}
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {id: {type: string, description: 'The id of the new cluster'}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [id], properties: {id: {type: string, description: 'The id of the new cluster'}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/recovery/result:
     get:
@@ -1931,22 +1975,24 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [nodes]
                 properties:
                   nodes:
                     type: array
                     items:
                       type: object
+                      required: [id]
                       properties:
                         id: {type: integer}
                         error: {type: string, description: 'Replaces the other members if the node does not answer'}
                         set_aside:
                           type: array
                           description: 'The node''s former replicas'
-                          items: {type: object, properties: {partition: {type: integer}, repository: {type: string}, path: {type: string}, unchosen: {type: boolean, description: 'Only a command deletes this replica'}}}
+                          items: {type: object, required: [partition, repository, path, unchosen], properties: {partition: {type: integer}, repository: {type: string}, path: {type: string}, unchosen: {type: boolean, description: 'Only a command deletes this replica'}}}
                         unchecked: {type: integer, description: 'The number of groups that were not yet compared with the plan'}
                         differences:
                           type: array
-                          items: {type: object, properties: {partition: {type: integer}, repository: {type: string}, what: {type: string}}}
+                          items: {type: object, required: [partition, repository, what], properties: {partition: {type: integer}, repository: {type: string}, what: {type: string}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/nodes/{node}:
     parameters: [{$ref: '#/components/parameters/node'}]
@@ -1961,6 +2007,7 @@ paths:
             application/json:
               schema:
                 type: object
+                required: [id, replicas, bytes, shared_bytes, leads, replicas_can_move, waits_for]
                 properties:
                   id: {type: integer}
                   replicas: {type: integer, description: 'Does not count the replica of the catalog'}
@@ -1971,7 +2018,7 @@ paths:
                   waits_for:
                     type: array
                     description: What the removal of the node waits for. Empty unless it is being removed.
-                    items: {type: object, properties: {reason: {type: string, description: 'Its wording may change'}, repositories: {type: array, items: {type: string}}}}
+                    items: {type: object, required: [reason, repositories], properties: {reason: {type: string, description: 'Its wording may change'}, repositories: {type: array, items: {type: string}}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: removeNode
@@ -1979,7 +2026,7 @@ paths:
       summary: Remove a node
       description: 'The node is removed once others have its replicas, or at once if it is unreachable. Its id is never reused. The status is 409 if a group could lose its majority, or if the node runs while a needed one is down.'
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [node], properties: {node: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/nodes/{node}/keep:
     parameters: [{$ref: '#/components/parameters/node'}]
@@ -1989,7 +2036,7 @@ paths:
       summary: Take back the removal of a node
       description: 'The status is 409 if the node is not leaving, or if it is too late.'
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [node], properties: {node: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/nodes/{node}/drain:
     parameters: [{$ref: '#/components/parameters/node'}]
@@ -1998,14 +2045,14 @@ paths:
       tags: [cluster]
       summary: Move the leaderships and replicas of a node to others
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [node], properties: {node: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
     delete:
       operationId: endDrain
       tags: [cluster]
       summary: End the drain of a node
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [node], properties: {node: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/nodes/{node}/replace:
     parameters: [{$ref: '#/components/parameters/node'}]
@@ -2015,7 +2062,7 @@ paths:
       summary: Give the replicas of an unreachable node to others now
       description: 'The node stays a member. The status is 409 if it runs, no other node is free, or a group has no majority.'
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [node], properties: {node: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/nodes/{node}/discard:
     parameters: [{$ref: '#/components/parameters/node'}]
@@ -2025,7 +2072,7 @@ paths:
       summary: Delete the former replicas that a node keeps
       description: 'The node deletes the former replicas of its `kept_partitions` and those that a recovery did not choose. It also stops reporting differences from the plan of a recovery.'
       responses:
-        '202': {description: Accepted, content: {application/json: {schema: {type: object, properties: {node: {type: integer}, replicas: {type: integer}}}}}}
+        '202': {description: Accepted, content: {application/json: {schema: {type: object, required: [node, replicas], properties: {node: {type: integer}, replicas: {type: integer}}}}}}
         default: {$ref: '#/components/responses/Error'}
 
 components:
@@ -2043,7 +2090,7 @@ components:
     event: {name: event, in: path, required: true, schema: {$ref: '#/components/schemas/HookEvent'}}
     node: {name: node, in: path, required: true, schema: {type: integer}}
     pageAfter: {name: after, in: query, description: 'Ask for a page: 0, or the `next` of the previous page. Pages are in the order of partitions. A repository that exists throughout appears exactly once, even if it is renamed', schema: {type: integer, minimum: 0}}
-    pageLimit: {name: limit, in: query, description: 'The greatest length of a page, which may be shorter or empty. Without `after`, it asks for the first page', schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
+    pageLimit: {name: limit, in: query, description: 'The greatest length of a page, which may be shorter or empty. Without `after`, it asks for the first page. Default: 1000', schema: {type: integer, minimum: 1, maximum: 10000}}
     rev: {name: rev, in: query, description: 'A branch, a tag, the id of a commit, or a form of gitrevisions(7) without a colon, such as `main~2`. The status is 404 if it names no commit. An abbreviated id must name a commit that a visible reference reaches, and so must a full id if `uploadpack.allowAnySHA1InWant` is false. `main^{/PATTERN}` takes the patterns of rules, with their limits, and searches the first 64 KiB of each message', schema: {type: string, default: HEAD}}
     path: {name: path, in: query, description: 'A file or folder, without wildcards. Default: the root. A `+` is a plus sign, unless the path exists only with a space there. `%2B` and `%20` are unambiguous', schema: {type: string}}
     filePath: {name: path, in: query, required: true, schema: {type: string}}
@@ -2054,12 +2101,14 @@ components:
   responses:
     Error:
       description: 'An error. docs/using/api.md lists the codes, their statuses and what each promises'
-      content: {application/json: {schema: {type: object, properties: {error: {$ref: '#/components/schemas/Error'}}}}}
-    LfsError: {description: An error, content: {application/vnd.git-lfs+json: {schema: {type: object, properties: {message: {type: string}}}}}}
+      content: {application/json: {schema: {$ref: '#/components/schemas/ErrorAnswer'}}}
+    DownloadError: {description: An error, content: {application/json: {schema: {$ref: '#/components/schemas/ErrorAnswer'}}, text/plain: {schema: {type: string}}}}
+    LfsError: {description: An error, content: {application/vnd.git-lfs+json: {schema: {type: object, required: [message], properties: {message: {type: string}}}}}}
     Text: {description: An error, content: {text/plain: {schema: {type: string}}}}
   schemas:
     NodeUse:
       type: object
+      required: [name, requests, waiting, processes, memory_bytes, requests_per_second]
       properties:
         name: {type: string}
         requests: {type: integer}
@@ -2070,16 +2119,18 @@ components:
     Import:
       type: object
       description: Names of references are percent-encoded
+      required: [state, object_format, head, head_changed_here, refs, next]
       properties:
         state: {type: string, enum: [none, unfinished, finished]}
         object_format: {$ref: '#/components/schemas/ObjectFormat'}
         head: {type: string}
         warning: {type: string, description: 'The name exists in another letter case'}
         head_changed_here: {type: boolean}
-        refs: {type: array, items: {type: object, properties: {ref: {type: string}, id: {type: string, nullable: true, description: 'Null for an imported reference that was deleted here'}, changed_here: {type: boolean}}}}
+        refs: {type: array, items: {type: object, required: [ref, id, changed_here], properties: {ref: {type: string}, id: {type: string, nullable: true, description: 'Null for an imported reference that was deleted here'}, changed_here: {type: boolean}}}}
         next: {type: string, nullable: true, description: 'The `first` of the next page'}
     AccessShift:
       type: object
+      required: [subject, before, after]
       properties:
         subject: {type: string}
         token: {type: string}
@@ -2087,6 +2138,7 @@ components:
         after: {type: string, enum: [none, read, write, admin]}
     Error:
       type: object
+      required: [code, message]
       properties:
         code: {type: string}
         message: {type: string, description: 'For people. It names fields in double quotes, with the value if that matters, as in `"credential": null`. So do the `reason` and `warning` of a mirror or a webhook. The `quorate` command replaces them by its flags, and the web UI by its labels. A message names a flag only in the command for another task'}
@@ -2096,22 +2148,26 @@ components:
         path: {type: string, description: The file of a refused commit}
         path_escaped: {type: string}
         found: {type: string, nullable: true, description: What the branch or the file has in place of the expected id}
-        conflicts: {type: array, description: 'Up to 1,000 conflicts of a merge', items: {type: object, properties: {path: {type: string}, path_escaped: {type: string}}}}
-    LfsLink: {type: object, properties: {href: {type: string}, header: {type: object, additionalProperties: {type: string}}, expires_in: {type: integer}}}
+        conflicts: {type: array, description: 'Up to 1,000 conflicts of a merge', items: {type: object, required: [path, path_escaped], properties: {path: {type: string}, path_escaped: {type: string}}}}
+    ErrorAnswer: {type: object, required: [error], properties: {error: {$ref: '#/components/schemas/Error'}, transaction: {$ref: '#/components/schemas/TransactionId'}}}
+    LfsLink: {type: object, required: [href], properties: {href: {type: string}, header: {type: object, additionalProperties: {type: string}}, expires_in: {type: integer}}}
     JobLine:
       description: |-
         A job reports when it waits for its turn, and waits a few seconds if the repository was just reopened. After 10 seconds without progress, the server repeats the last line to keep the connection alive. The job ends safely within about a second if the client disconnects, and also when the server stops or the repository is deleted.
 
         After a temporary error, a job reports `waiting:` with the cause and tries again. When it has failed for ten minutes without progress, it ends with that cause. The code is `outcome_unknown` if the job may have changed something.
+
+        If `Accept` admits `application/json` but no lines, the server sends nothing until the job has ended. It then sends the result alone, or the error with its usual status. Unlike other requests, a job that fails may keep the steps that it has completed. Its message then names them.
       type: object
       properties: {progress: {type: string}, error: {$ref: '#/components/schemas/Error'}}
     TransactionId: {type: string, pattern: '^[0-9a-fA-F]{32}$', description: '32 hexadecimal digits that the client never uses for anything else'}
     ObjectFormat: {type: string, enum: [sha1, sha256]}
     RefValue: {type: string, nullable: true, description: 'An object id, or "ref: NAME". Null if the reference does not exist'}
-    Repository: {type: object, properties: {name: {type: string}, warning: {type: string, description: 'The new name exists in another letter case'}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
+    Repository: {type: object, required: [name, partition, object_format], properties: {name: {type: string}, warning: {type: string, description: 'The new name exists in another letter case'}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
     RepositoryDetails:
       type: object
       description: '`head` may name a branch that does not exist yet'
+      required: [name, partition, object_format, head, ref_version, applied, description, may_configure, storage]
       properties:
         name: {type: string}
         partition: {type: integer}
@@ -2130,10 +2186,12 @@ components:
           type: array
           items:
             type: object
+            required: [ref, id]
             properties: {ref: {type: string}, id: {$ref: '#/components/schemas/RefValue'}, actor: {type: string}, time_unix_micros: {type: integer}}
     Storage:
       type: object
       description: 'The object files on the node that answers. The numbers come from directory listings, and omit the objects of the last few seconds, which are still in memory'
+      required: [bytes, files, packs, objects, last_joined_unix_micros, upkeep, packs_to_join, loose_objects, objects_not_indexed, lfs_files, lfs_bytes]
       properties:
         bytes: {type: integer, description: 'The size of the packs and of Git''s indexes over them'}
         files: {type: integer, description: 'The number of those files and of loose objects'}
@@ -2149,6 +2207,7 @@ components:
         shared_bytes: {type: integer, description: The part of the packs and LFS files that other repositories on the node have too. Only for server administrators.}
     Event:
       type: object
+      required: [lsn, transaction, actor, time_unix_micros, ref, old, new, push_options]
       properties:
         lsn: {type: integer}
         transaction: {$ref: '#/components/schemas/TransactionId'}
@@ -2161,6 +2220,7 @@ components:
         forced: {type: boolean, nullable: true, description: 'True if a tag moved or another reference lost commits, which `quorate repo log` marks `(forced)`. False for a fast-forward, a creation, a deletion or a change of HEAD. Null, or `(perhaps forced)`, if the new commit was pruned or purged, or a commit is unreadable'}
     Outcome:
       type: object
+      required: [transaction, state, known_from]
       properties:
         transaction: {$ref: '#/components/schemas/TransactionId'}
         state: {type: string, enum: [committed, aborted, in_flight, not_found, too_old]}
@@ -2172,6 +2232,7 @@ components:
         known_from: {type: integer}
     Consumer:
       type: object
+      required: [name, acknowledged, created, lag, cut_off]
       properties:
         name: {type: string}
         acknowledged: {type: integer}
@@ -2183,50 +2244,60 @@ components:
     Change:
       type: object
       description: '`head`, `config`, `lfs_files` and `lfs_locks` are present only if they changed'
+      required: [lsn, transaction, actor, time_unix_micros, refs]
       properties:
         lsn: {type: integer}
         transaction: {$ref: '#/components/schemas/TransactionId'}
         actor: {type: string}
         time_unix_micros: {type: integer}
-        head: {type: object, properties: {old: {$ref: '#/components/schemas/RefValue'}, new: {$ref: '#/components/schemas/RefValue'}}}
+        head: {type: object, required: [old, new], properties: {old: {$ref: '#/components/schemas/RefValue'}, new: {$ref: '#/components/schemas/RefValue'}}}
         refs:
           type: array
-          items: {type: object, properties: {ref: {type: string}, old: {$ref: '#/components/schemas/RefValue'}, new: {$ref: '#/components/schemas/RefValue'}}}
+          items: {type: object, required: [ref, old, new], properties: {ref: {type: string}, old: {$ref: '#/components/schemas/RefValue'}, new: {$ref: '#/components/schemas/RefValue'}}}
         config:
           type: array
-          items: {type: object, properties: {name: {type: string}, old: {type: array, items: {type: string}}, new: {type: array, items: {type: string}}}}
-        lfs_files: {type: array, description: '`old` and `new` have `oid` and `size`. The member is omitted for users from whom the repository hides references', items: {type: object, properties: {old: {type: object, nullable: true}, new: {type: object, nullable: true}}}}
-        lfs_locks: {type: array, description: '`old` and `new` are locks', items: {type: object, properties: {old: {type: object, nullable: true}, new: {type: object, nullable: true}}}}
+          items: {type: object, required: [name, old, new], properties: {name: {type: string}, old: {type: array, items: {type: string}}, new: {type: array, items: {type: string}}}}
+        lfs_files: {type: array, description: 'The member is omitted for users from whom the repository hides references', items: {type: object, required: [old, new], properties: {old: {$ref: '#/components/schemas/LfsFileOrNull'}, new: {$ref: '#/components/schemas/LfsFileOrNull'}}}}
+        lfs_locks: {type: array, items: {type: object, required: [old, new], properties: {old: {type: object, nullable: true, allOf: [{$ref: '#/components/schemas/LfsLock'}]}, new: {type: object, nullable: true, allOf: [{$ref: '#/components/schemas/LfsLock'}]}}}}
+    LfsFileOrNull: {type: object, nullable: true, required: [oid, size], properties: {oid: {type: string}, size: {type: integer}}}
     LfsFilePage:
       type: object
+      required: [files]
       properties:
         files:
           type: array
           items:
             type: object
+            required: [oid, size, added_unix_micros, path]
             properties: {oid: {type: string}, size: {type: integer}, added_unix_micros: {type: integer, nullable: true, description: 'Null for a missing file'}, path: {type: string, nullable: true, description: 'Null if no reference reaches the file'}}
         next_cursor: {type: string}
+    LfsFileCount: {type: object, required: [files, bytes], properties: {files: {type: integer}, bytes: {type: integer}}}
     LfsLock:
       type: object
+      required: [id, path, locked_at, owner]
       properties:
         id: {type: string}
         path: {type: string}
         locked_at: {type: string, format: date-time}
-        owner: {type: object, properties: {name: {type: string}}}
+        owner: {type: object, required: [name], properties: {name: {type: string}}}
     OneLfsLock:
       type: object
+      required: [lock]
       properties: {lock: {$ref: '#/components/schemas/LfsLock'}, message: {type: string}}
     LfsLockPage:
       type: object
+      required: [locks]
       properties: {locks: {type: array, items: {$ref: '#/components/schemas/LfsLock'}}, next_cursor: {type: string}}
     VerifiedLfsLocks:
       type: object
+      required: [ours, theirs]
       properties:
         ours: {type: array, items: {$ref: '#/components/schemas/LfsLock'}}
         theirs: {type: array, items: {$ref: '#/components/schemas/LfsLock'}}
         next_cursor: {type: string}
     RepackResult:
       type: object
+      required: [packs_joined, objects, loose_objects_packed, objects_removed, lfs_files_removed, lfs_bytes_removed, prune_error, waits_for_archive, waits_for_version, clock_doubt]
       properties:
         packs_joined: {type: integer}
         objects: {type: integer}
@@ -2240,6 +2311,7 @@ components:
         clock_doubt: {type: string, nullable: true, description: Always null.}
     CheckResult:
       type: object
+      required: [packs, objects, damages, replacing, list, mended, lfs, replicas]
       properties:
         packs: {type: integer, description: 'The count on the node that answers'}
         objects: {type: integer, description: 'The count on the node that answers'}
@@ -2251,21 +2323,23 @@ components:
           description: 'The first 100 faults of each node'
           items:
             type: object
+            required: [kind, name, reason, node]
             properties: {kind: {type: string, enum: [pack, reference, object, lfs_file], description: '`pack`: a byte of a pack or index, or an object''s hash, is wrong. `reference`: its object is missing, or a branch does not name a commit. `object`: a needed object is missing. `lfs_file`: the hash is wrong'}, name: {type: string}, reason: {type: string}, node: {type: integer}}
         mended:
           type: array
           description: 'The LFS files that were repaired'
-          items: {type: object, properties: {kind: {type: string}, name: {type: string}, reason: {type: string}, node: {type: integer}}}
+          items: {type: object, required: [kind, name, reason, node], properties: {kind: {type: string}, name: {type: string}, reason: {type: string}, node: {type: integer}}}
         lfs:
           type: object
+          required: [files, missing, missing_list]
           properties:
             files: {type: integer}
             missing: {type: integer, description: 'The number of pointers whose file is missing. They are not damage'}
-            missing_list: {type: array, description: 'The first 100 of them', items: {type: object, properties: {oid: {type: string}, path: {type: string}}}}
+            missing_list: {type: array, description: 'The first 100 of them', items: {type: object, required: [oid, path], properties: {oid: {type: string}, path: {type: string}}}}
         replicas:
           type: array
           description: 'The node that answers comes first'
-          items: {type: object, properties: {node: {type: integer}, damages: {type: integer}, replaced: {type: boolean, description: 'The replica was damaged, and is now an intact copy'}, not_checked: {type: string, description: 'Why the replica was not checked'}}}
+          items: {type: object, required: [node, damages, replaced], properties: {node: {type: integer}, damages: {type: integer}, replaced: {type: boolean, description: 'The replica was damaged, and is now an intact copy'}, not_checked: {type: string, description: 'Why the replica was not checked'}}}
     ObjectIds:
       type: object
       required: [objects]
@@ -2280,16 +2354,18 @@ components:
         remembered: {type: boolean, description: Whether the cluster version allows purge lists}
         forks: {type: array, items: {type: string}, description: The members of the family that the caller may read}
         hidden_forks: {type: integer, description: 'The number of members that the caller may not read'}
-        set_aside: {type: array, description: 'The former replicas of the repository, which a purge does not reach', items: {type: object, properties: {node: {type: integer}, path: {type: string}, unchosen: {type: boolean}}}}
+        set_aside: {type: array, description: 'The former replicas of the repository, which a purge does not reach', items: {type: object, required: [node, path, unchosen], properties: {node: {type: integer}, path: {type: string}, unchosen: {type: boolean}}}}
         other_set_aside: {type: integer, description: 'The number of former replicas of other repositories that a recovery did not choose'}
-        archive: {type: object, properties: {purged_on_restore: {type: boolean}, expires_unix: {type: integer, nullable: true}, keeps_versions: {type: boolean, nullable: true, description: 'The archive''s bucket has versioning. Null if the server could not find out'}}}
+        archive: {type: object, required: [purged_on_restore, expires_unix, keeps_versions], properties: {purged_on_restore: {type: boolean}, expires_unix: {type: integer, nullable: true}, keeps_versions: {type: boolean, nullable: true, description: 'The archive''s bucket has versioning. Null if the server could not find out'}}}
         reached:
           type: array
-          items: {type: object, properties: {object: {type: string}, references: {type: array, items: {type: string}}}}
+          items: {type: object, required: [object, references], properties: {object: {type: string}, references: {type: array, items: {type: string}}}}
           description: 'The objects that references still reach. If the member is present, nothing was removed'
+    RenewalResult: {type: object, required: [lsn], properties: {lsn: {type: integer}}}
     RestoreResult:
       type: object
       description: '`lsn` and `unix_micros` describe the last restored change'
+      required: [changes, lsn, unix_micros, warnings]
       properties:
         changes: {type: integer}
         lsn: {type: integer}
@@ -2299,11 +2375,13 @@ components:
         first_omitted:
           type: object
           description: The first change after the moment, if the archive has one
+          required: [lsn, unix_micros, actor, summary]
           properties: {lsn: {type: integer}, unix_micros: {type: integer}, actor: {type: string}, summary: {type: string}}
     IsMirror: {type: boolean, description: Present if a pull mirror fills the repository}
     Next: {type: string, nullable: true, description: The cursor of the next page. Null on the last one}
     Page:
       type: object
+      required: [repository, head, commit, path, path_escaped, next]
       properties:
         repository: {type: string, description: The present name}
         head: {type: string, nullable: true, description: The default branch}
@@ -2315,6 +2393,7 @@ components:
     TreeEntry:
       type: object
       description: '`target`, `url`, `lfs` and their companions need `details=true`'
+      required: [name, path, path_escaped, type, mode, id, size]
       properties:
         name: {type: string}
         path: {type: string}
@@ -2329,9 +2408,10 @@ components:
         target_path_escaped: {type: string}
         target_type: {type: string, enum: [file, folder, submodule]}
         url: {type: string, nullable: true, description: 'The URL of a submodule in `.gitmodules`. Its scheme is not checked'}
-        lfs: {type: object, description: 'Present for an LFS pointer', properties: {oid: {type: string}, size: {type: integer}}}
+        lfs: {type: object, description: 'Present for an LFS pointer', required: [oid, size], properties: {oid: {type: string}, size: {type: integer}}}
     FileText:
       type: object
+      required: [repository, head, commit, text, encoding, encoding_guessed, cut]
       properties:
         repository: {type: string}
         head: {type: string, nullable: true}
@@ -2343,6 +2423,7 @@ components:
         cut: {type: boolean, description: 'The text is truncated'}
     Document:
       type: object
+      required: [path, path_escaped, html, problem]
       properties:
         path: {type: string, nullable: true, description: The file that is shown}
         path_escaped: {type: string, nullable: true}
@@ -2350,12 +2431,14 @@ components:
         problem: {type: string, nullable: true, description: Why Markdown has text in place of html}
     FoundFiles:
       type: object
+      required: [skipped, files]
       properties:
         skipped: {type: integer, description: 'The number of files of more than 8 MiB that this page has left out'}
         files:
           type: array
           items:
             type: object
+            required: [path, path_escaped, type, line_count, lines]
             properties:
               path: {type: string}
               path_escaped: {type: string}
@@ -2364,14 +2447,16 @@ components:
               lines:
                 type: array
                 description: '`before` and `after` have about 200 bytes each, and `cut` is true if the line is longer'
-                items: {type: object, properties: {number: {type: integer}, before: {type: string}, match: {type: string}, after: {type: string}, cut: {type: boolean}}}
+                items: {type: object, required: [number, before, match, after, cut], properties: {number: {type: integer}, before: {type: string}, match: {type: string}, after: {type: string}, cut: {type: boolean}}}
     Person:
       type: object
       nullable: true
+      required: [name, email, time_unix, timezone]
       properties: {name: {type: string}, email: {type: string}, time_unix: {type: integer, nullable: true}, timezone: {type: string}}
-    Commit:
+    BriefCommit:
       type: object
       description: 'Its texts are converted to UTF-8, and names follow the `.mailmap` of HEAD. The subject, names and addresses are truncated to 1 KiB'
+      required: [id, tree, parents, author, committer, subject]
       properties:
         id: {type: string}
         tree: {type: string}
@@ -2379,16 +2464,23 @@ components:
         author: {$ref: '#/components/schemas/Person'}
         committer: {$ref: '#/components/schemas/Person'}
         subject: {type: string}
-        message: {type: string}
-        message_cut: {type: boolean, description: 'The message has more than 32 KiB'}
-        path: {type: string, description: With follow. The name of the file in this commit}
-        path_escaped: {type: string}
-        refs: {type: array, description: 'With `refs=true`: the first 10 branches and tags that point at the commit', items: {type: object, properties: {ref: {type: string}, ref_escaped: {type: string}}}}
-        ref_count: {type: integer, description: 'The number of all such references'}
-    CommitsById: {type: object, description: Without message and message_cut, additionalProperties: {$ref: '#/components/schemas/Commit'}}
-    FileVersion: {type: object, nullable: true, properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}, encoding: {type: string, description: If the patch needed another one than UTF-8}, encoding_guessed: {type: boolean}}}
+    Commit:
+      allOf:
+        - {$ref: '#/components/schemas/BriefCommit'}
+        - type: object
+          required: [message, message_cut]
+          properties:
+            message: {type: string}
+            message_cut: {type: boolean, description: 'The message has more than 32 KiB'}
+            path: {type: string, description: With follow. The name of the file in this commit}
+            path_escaped: {type: string}
+            refs: {type: array, description: 'With `refs=true`: the first 10 branches and tags that point at the commit', items: {type: object, required: [ref, ref_escaped], properties: {ref: {type: string}, ref_escaped: {type: string}}}}
+            ref_count: {type: integer, description: 'The number of all such references'}
+    CommitsById: {type: object, additionalProperties: {$ref: '#/components/schemas/BriefCommit'}}
+    FileVersion: {type: object, nullable: true, required: [path, path_escaped, mode, id], properties: {path: {type: string}, path_escaped: {type: string}, mode: {type: string}, id: {type: string}, encoding: {type: string, description: If the patch needed another one than UTF-8}, encoding_guessed: {type: boolean}}}
     FileChange:
       type: object
+      required: [change, old, new]
       properties:
         change: {type: string, enum: [added, deleted, modified, renamed, type_changed]}
         old: {$ref: '#/components/schemas/FileVersion'}
@@ -2403,6 +2495,7 @@ components:
       type: object
       nullable: true
       description: 'Null without a list'
+      required: [commit, path, count, bad_lines]
       properties:
         commit: {type: string, description: The commit that has the list}
         path: {type: string}
@@ -2410,6 +2503,7 @@ components:
         bad_lines: {type: array, description: 'The numbers of the first 10 lines that are neither an id nor a comment. Such lines have no effect', items: {type: integer}}
     BlameRun:
       type: object
+      required: [commit, first_line, lines, path, path_escaped, original_line, previous]
       properties:
         commit: {type: string}
         first_line: {type: integer}
@@ -2417,12 +2511,12 @@ components:
         path: {type: string, description: The name of the file in this commit}
         path_escaped: {type: string}
         original_line: {type: integer, description: The number of the first line in this commit}
-        previous: {type: object, nullable: true, description: 'The commit and path for a blame before this commit. Null if this commit added the file', properties: {commit: {type: string}, path: {type: string}, path_escaped: {type: string}}}
+        previous: {type: object, nullable: true, description: 'The commit and path for a blame before this commit. Null if this commit added the file', required: [commit, path, path_escaped], properties: {commit: {type: string}, path: {type: string}, path_escaped: {type: string}}}
     IdOrNull: {type: string, nullable: true, description: An object id. Null stands for no reference or file}
     NewPerson:
       type: object
       required: [name, email]
-      properties: {name: {type: string}, email: {type: string}, time_unix: {type: integer, description: 'Default: now'}, timezone: {type: string, default: '+0000'}}
+      properties: {name: {type: string}, email: {type: string}, time_unix: {type: integer, description: 'Default: now'}, timezone: {type: string, description: 'Default: `+0000`'}}
     BranchWrite:
       description: 'The request needs `branch` or `branch_escaped`. `old` is the id that the branch must have, or null if it must not exist. Without `old`, any value is accepted. The default `author` is the user''s name without an address, and the default `committer` is the author with the present time.'
       type: object
@@ -2437,7 +2531,7 @@ components:
       description: 'The action needs `path` or `path_escaped`. `old_blob` is the id that the file must have before this action, or null if there must be no file. The route `tree` and the header `Quorate-Blob` report that id.'
       type: object
       properties:
-        action: {type: string, enum: [write, create, update, move, delete, chmod], default: write, description: '`write` creates or replaces a file. `create` and `move` fail if `path` is an existing file. All three fail if it is a folder or a submodule. `update`, `move` and `chmod` need an existing file. `delete` takes a file or a folder'}
+        action: {type: string, enum: [write, create, update, move, delete, chmod], description: '`write`, the default, creates or replaces a file. `create` and `move` fail if `path` is an existing file. All three fail if it is a folder or a submodule. `update`, `move` and `chmod` need an existing file. `delete` takes a file or a folder'}
         path: {type: string}
         path_escaped: {type: string}
         from: {type: string, description: 'The old path of a `move`'}
@@ -2455,14 +2549,14 @@ components:
           properties:
             start: {type: string, description: 'The revision from which a new branch starts. It is required for a new branch, unless that is the repository''s first or `old` is null. Without it the commit has no parent'}
             start_escaped: {type: string}
-            apply_attributes: {type: boolean, default: true, description: 'False stores the given bytes instead of what `git add` would. `messages` warns where they differ'}
+            apply_attributes: {type: boolean, description: 'False stores the given bytes instead of what `git add` would. `messages` warns where they differ. Default: true'}
             files: {type: array, minItems: 1, maxItems: 1000, description: 'The actions are applied in their order', items: {$ref: '#/components/schemas/FileAction'}}
     NewMerge:
       description: Needs source or source_escaped
       allOf:
         - {$ref: '#/components/schemas/BranchWrite'}
         - type: object
-          properties: {source: {type: string, description: 'A revision'}, source_escaped: {type: string}, fast_forward: {type: string, enum: [never, allow, only], default: never, description: '`never` always makes a merge commit. `allow` fast-forwards if possible. `only` fails unless it can fast-forward'}}
+          properties: {source: {type: string, description: 'A revision'}, source_escaped: {type: string}, fast_forward: {type: string, enum: [never, allow, only], description: '`never`, the default, always makes a merge commit. `allow` fast-forwards if possible. `only` fails unless it can fast-forward'}}
     RefMoves:
       type: object
       required: [refs]
@@ -2475,17 +2569,18 @@ components:
             type: object
             required: [old, new]
             properties: {ref: {type: string}, ref_escaped: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, new: {$ref: '#/components/schemas/IdOrNull'}}
-    Written: {type: object, properties: {transaction: {$ref: '#/components/schemas/TransactionId'}, lsn: {type: integer, description: 'The entry in the repository''s log, or 0 if nothing had to change'}, messages: {type: string, description: 'Warnings, and the output of rules and scripts'}}}
+    Written: {type: object, required: [transaction, lsn, messages], properties: {transaction: {$ref: '#/components/schemas/TransactionId'}, lsn: {type: integer, description: 'The entry in the repository''s log, or 0 if nothing had to change'}, messages: {type: string, description: 'Warnings, and the output of rules and scripts'}}}
     BranchWritten:
       description: '`commit` is the new value of the branch, and `old` the one before'
       allOf:
         - {$ref: '#/components/schemas/Written'}
-        - {type: object, properties: {commit: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, ref: {type: string}, ref_escaped: {type: string}}}
+        - {type: object, required: [commit, old, ref, ref_escaped], properties: {commit: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, ref: {type: string}, ref_escaped: {type: string}}}
     Level: {type: string, enum: [read, write, admin]}
     Scope: {type: string, description: 'A repository, a prefix that ends with a slash, or *'}
     NodesNotTold: {type: array, items: {type: integer}, description: 'The nodes that are unreachable or cannot apply a change that takes rights away. The node that answers may be among them'}
     User:
       type: object
+      required: [name, robot, issuer, subject, administrator, groups, created_unix, suspended]
       properties:
         name: {type: string}
         robot: {type: boolean}
@@ -2497,6 +2592,7 @@ components:
         suspended: {type: boolean}
     Token:
       type: object
+      required: [name, level, scope, created_unix, expires_unix, last_used_unix, suspended]
       properties:
         name: {type: string}
         level: {$ref: '#/components/schemas/Level'}
@@ -2514,6 +2610,7 @@ components:
     Webhook:
       description: The members from delivered on appear only with the parameter repository
       type: object
+      required: [name, url, scope, signed, has_authorization, on_refusal, created_unix, owner, deleted_owner]
       properties:
         name: {type: string}
         url: {type: string, description: 'It has `…@` in place of a user and password, and `?…` in place of a query. With the parameter `repository`, it is empty unless the caller administers the scope'}
@@ -2531,11 +2628,12 @@ components:
         next_unix: {type: integer, nullable: true}
         reason: {type: string, nullable: true}
         refused: {type: integer, description: 'The number of skipped events'}
-        last_refused: {type: object, nullable: true, properties: {lsn: {type: integer}, reason: {type: string}}}
+        last_refused: {type: object, nullable: true, required: [lsn, reason], properties: {lsn: {type: integer}, reason: {type: string}}}
     Variables:
       type: array
       items:
         type: object
+        required: [name, values]
         properties:
           name: {type: string}
           values: {type: array, items: {type: string}}
@@ -2566,12 +2664,16 @@ components:
         url: {type: string}
         refs: {type: array, items: {type: string}}
         every_seconds: {type: integer}
-        lfs: {type: boolean, default: true, description: False leaves LFS files out.}
+        lfs: {type: boolean, description: 'False leaves LFS files out. Default: true'}
     Mirror:
       allOf:
         - {$ref: '#/components/schemas/MirrorDefinition'}
         - type: object
+          required: [refs, every_seconds, lfs, repository, public_key, added_by, deleted_owner, state, running, reason, last_success_unix, success_age_seconds, next_unix, lacks_lfs_files]
           properties:
+            refs: {type: array, items: {type: string}}
+            every_seconds: {type: integer}
+            lfs: {type: boolean}
             repository: {type: string}
             public_key: {type: string, nullable: true}
             added_by: {type: string, nullable: true}
@@ -2587,18 +2689,21 @@ components:
             refs_changed: {type: integer, description: Only after a sync.}
             lfs_files_copied: {type: integer, description: Only after a sync.}
     Quota:
-      allOf:
-        - {$ref: '#/components/schemas/QuotaLimits'}
-        - type: object
-          properties:
-            scope: {type: string}
-            used_bytes: {type: integer, description: 'Omits the unmeasured repositories'}
-            used_repositories: {type: integer}
-            unmeasured_repositories: {type: integer, description: 'The number of repositories whose nodes do not answer'}
-            largest_bytes: {type: integer}
-            largest_repository: {type: string, nullable: true}
+      type: object
+      required: [scope, total_bytes, each_bytes, repositories, used_bytes, used_repositories, unmeasured_repositories, largest_bytes, largest_repository]
+      properties:
+        scope: {type: string}
+        total_bytes: {type: integer, nullable: true}
+        each_bytes: {type: integer, nullable: true}
+        repositories: {type: integer, nullable: true}
+        used_bytes: {type: integer, description: 'Omits the unmeasured repositories'}
+        used_repositories: {type: integer}
+        unmeasured_repositories: {type: integer, description: 'The number of repositories whose nodes do not answer'}
+        largest_bytes: {type: integer}
+        largest_repository: {type: string, nullable: true}
     Script:
       type: object
+      required: [event, scope, bytes, on_refusal, created_unix]
       properties:
         event: {$ref: '#/components/schemas/HookEvent'}
         scope: {$ref: '#/components/schemas/Scope'}
@@ -2607,6 +2712,7 @@ components:
         created_unix: {type: integer}
     Condition:
       type: object
+      required: [code, severity, subject, text, remedy]
       properties:
         code: {type: string, description: 'The stable name of the fault. It is a heading in the runbooks'}
         severity: {type: string, enum: [error, warning], description: 'An error makes `cluster health` fail'}
@@ -2615,6 +2721,7 @@ components:
         remedy: {type: string, description: 'What an operator must do'}
     Cluster:
       type: object
+      required: [partitions]
       properties:
         id: {type: string, description: 'The cluster''s identity, which only a recovery changes'}
         nodes: {type: array, items: {$ref: '#/components/schemas/Node'}}
@@ -2629,24 +2736,27 @@ components:
         health:
           type: object
           description: 'The verdict that `quorate cluster health` and the web UI show. The wording of its texts may change'
+          required: [healthy, troubles, tolerance, stops, nodes, partitions]
           properties:
             healthy: {type: boolean, description: '`troubles` is empty'}
             troubles: {type: array, description: 'A phrase for each reason why the cluster is not healthy: the text of each condition that is an error', items: {type: string}}
             tolerance: {type: string, description: 'A sentence on the failures of nodes and zones that the cluster would survive now'}
             stops: {type: string, description: 'A phrase that names the answering nodes that may be stopped, one at a time'}
-            nodes: {type: array, items: {type: object, properties: {id: {type: integer}, answers: {type: boolean}, needed_by: {type: string, nullable: true, description: 'A repository, or the catalog, that would have no majority without the node. Null: the node may be stopped'}, troubles: {type: array, description: 'Omits the node''s links to nodes that do not answer', items: {type: string}}}}}
-            partitions: {type: array, description: 'Each item of the summary that has a trouble', items: {type: object, properties: {id: {type: integer}, trouble: {type: string}}}}
+            nodes: {type: array, items: {type: object, required: [id, answers, needed_by, troubles], properties: {id: {type: integer}, answers: {type: boolean}, needed_by: {type: string, nullable: true, description: 'A repository, or the catalog, that would have no majority without the node. Null: the node may be stopped'}, troubles: {type: array, description: 'Omits the node''s links to nodes that do not answer', items: {type: string}}}}}
+            partitions: {type: array, description: 'Each item of the summary that has a trouble', items: {type: object, required: [id, trouble], properties: {id: {type: integer}, trouble: {type: string}}}}
         mirrors:
           type: object
           description: 'Present if there are any'
+          required: [count, success_age_seconds_max, lacking_lfs_files, not_ok]
           properties: {count: {type: integer}, success_age_seconds_max: {type: integer}, lacking_lfs_files: {type: integer}, not_ok: {type: array, items: {$ref: '#/components/schemas/Mirror'}}}
         transfers:
           type: array
           description: 'The copies to the node that was asked'
-          items: {type: object, properties: {partition: {type: integer}, from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
+          items: {type: object, required: [partition, from, bytes_done, bytes], properties: {partition: {type: integer}, from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
     Node:
       type: object
       description: 'Nullable members are null if the node does not answer'
+      required: [id, http, peer, zone, release, alive, stopping, leaving, drained, read_replica, hold, outside_leader_zones, problems, troubles, unanswered, handicaps, sync_micros, links, join, spare_bytes, disk, fenced_partitions, damaged_partitions, kept_partitions, disputed_partitions, scrubbed_since_unix_micros, unreachable, events]
       properties:
         id: {type: integer}
         http: {type: string}
@@ -2663,31 +2773,33 @@ components:
         problems: {type: array, description: 'Why the node does not lead now, such as a wrong clock', items: {type: string}}
         troubles: {type: array, items: {type: string}, description: 'What an operator must repair on the node. Each text makes `cluster health` fail'}
         unanswered: {type: array, description: 'What the node has not reported although it is connected: `archive`, `damage`, `health`, `links`, `partitions`, `process` or `everything`. The other members then report nothing about that', items: {type: string}}
-        handicaps: {type: array, description: 'Why the node leaves leading to others', items: {type: object, properties: {kind: {type: string, description: '`slow`, `far`, `flapping` or `recovering`'}, what: {type: string}}}}
+        handicaps: {type: array, description: 'Why the node leaves leading to others', items: {type: object, required: [kind, what], properties: {kind: {type: string, description: '`slow`, `far`, `flapping` or `recovering`'}, what: {type: string}}}}
         sync_micros: {type: integer, nullable: true, description: 'The typical recent sync of the node''s slowest volume. Null if unknown'}
         links:
           type: array
           description: 'What the node has measured of each other node. Empty if it does not answer'
           items:
             type: object
+            required: [node, round_trip_micros, losses, flapping, ports]
             properties:
               node: {type: integer}
               round_trip_micros: {type: integer, nullable: true, description: 'Null without an answer'}
               losses: {type: integer, description: 'The losses of contact within five minutes'}
               flapping: {type: boolean}
-              ports: {type: array, description: 'The ports that the node has checked: `HTTP` or `gRPC`', items: {type: object, properties: {protocol: {type: string}, address: {type: string}, reachable: {type: boolean}}}}
+              ports: {type: array, description: 'The ports that the node has checked: `HTTP` or `gRPC`', items: {type: object, required: [protocol, address, reachable], properties: {protocol: {type: string}, address: {type: string}, reachable: {type: boolean}}}}
         join: {type: boolean, nullable: true, description: 'The node was started with `--join`'}
         spare_bytes: {type: integer, nullable: true, description: 'What can be written to the node''s fullest disk before it refuses pushes'}
-        disk: {type: object, nullable: true, description: 'The file system that has the least free space. `free_bytes` includes the reserve', properties: {used_bytes: {type: integer}, free_bytes: {type: integer}}}
+        disk: {type: object, nullable: true, description: 'The file system that has the least free space. `free_bytes` includes the reserve', required: [used_bytes, free_bytes], properties: {used_bytes: {type: integer}, free_bytes: {type: integer}}}
         fenced_partitions: {type: array, description: 'The partitions whose replica on the node stopped serving because of damage or a failed read', items: {type: integer}}
         damaged_partitions: {type: array, description: 'The partitions in which a request, a check or scrubbing has found damage on the node that no copy has replaced, also before a restart. Partition 1 stands for the node''s store: after a wrong checksum until the process ends, and after another failed read for ten minutes', items: {type: integer}, nullable: true}
         kept_partitions: {type: array, description: 'The partitions of which the node keeps a former replica, because that has changes which the group lacks. `GET /api/v1/cluster/recovery/result` lists what a recovery did not choose', items: {type: integer}, nullable: true}
         disputed_partitions: {type: array, description: 'The partitions in which a second check has refused the node''s last pruning', items: {type: integer}, nullable: true}
         scrubbed_since_unix_micros: {type: integer, nullable: true, description: 'All packs of the node were checked since then. Null before the first complete pass'}
         unreachable: {type: array, description: 'The nodes that this node cannot reach', items: {type: integer}, nullable: true}
-        events: {type: array, description: 'The last ten faults that the node''s process has met within a day, such as a damaged log', items: {type: object, properties: {time_unix_micros: {type: integer}, what: {type: string}}}}
+        events: {type: array, description: 'The last ten faults that the node''s process has met within a day, such as a damaged log', items: {type: object, required: [time_unix_micros, what], properties: {time_unix_micros: {type: integer}, what: {type: string}}}}
     Partition:
       type: object
+      required: [id, leader, voters, learners, applied, fenced, repositories, available, majority, replicas_missing, replicas, move]
       properties:
         id: {type: integer, description: '1 is the meta partition'}
         leader: {type: integer, description: 'A node, or 0 if unknown. A repository that is not in use has no open replica, and shows the node that led last'}
@@ -2702,25 +2814,29 @@ components:
         count: {type: integer, description: 'The number of partitions that an item of a summary stands for'}
         sleeps: {type: boolean, description: 'None of those partitions is open, and they were not read. `leader` is any voter, and `applied` is 0'}
         replicas: {type: array, items: {$ref: '#/components/schemas/Replica'}}
-        move: {type: object, nullable: true, description: 'An ordered move that has not ended', properties: {from: {type: integer}, to: {type: integer}}}
+        move: {type: object, nullable: true, description: 'An ordered move that has not ended', required: [from, to], properties: {from: {type: integer}, to: {type: integer}}}
     Replica:
       type: object
+      required: [node, votes, behind]
       properties:
         node: {type: integer}
         votes: {type: boolean}
         behind: {type: integer, nullable: true, description: 'How many entries the replica lacks, as the leader knows. Null if no leader answers'}
-        copy: {type: object, description: 'The node is copying the state of the partition from another one', properties: {from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
+        copy: {type: object, description: 'The node is copying the state of the partition from another one', required: [from, bytes_done, bytes], properties: {from: {type: integer}, bytes_done: {type: integer}, bytes: {type: integer}}}
     UpgradeFinalizer:
       type: object
       nullable: true
       description: 'Null if the cluster uses the newest version that this node supports'
+      required: [to, time_unix_micros, waiting, held_back_by]
       properties:
         to: {type: integer, description: 'The next version'}
         time_unix_micros: {type: integer, nullable: true, description: 'The time of the automatic rise. Null while the nodes in `held_back_by` prevent it'}
         waiting: {type: array, description: 'The protections that begin with the rise', items: {type: string}}
-        held_back_by: {type: array, items: {type: object, properties: {node: {type: integer}, reason: {type: string}}}}
+        held_back_by: {type: array, items: {$ref: '#/components/schemas/NodeBehind'}}
+    NodeBehind: {type: object, required: [node, reason], properties: {node: {type: integer}, reason: {type: string}}}
     ArchiveStatus:
       type: object
+      required: [behind_seconds, unknown, nodes_without, failing]
       properties:
         behind_seconds: {type: integer, description: 'The age of the oldest unarchived change'}
         unknown: {type: string, nullable: true, description: 'Why more may be missing'}
@@ -2728,10 +2844,11 @@ components:
         not_expired: {type: string, nullable: true, description: 'Why old files stay'}
         rehearsals:
           type: object
+          required: [interval_seconds, oldest_seconds, pending, failing, without_room]
           properties:
             interval_seconds: {type: integer, description: '0 if rehearsals are off'}
             oldest_seconds: {type: integer}
             pending: {type: integer, description: 'A number of repositories'}
-            failing: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}
-            without_room: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}
-        failing: {type: array, items: {type: object, properties: {what: {type: string}, reason: {type: string}}}}
+            failing: {type: array, items: {type: object, required: [what, reason], properties: {what: {type: string}, reason: {type: string}}}}
+            without_room: {type: array, items: {type: object, required: [what, reason], properties: {what: {type: string}, reason: {type: string}}}}
+        failing: {type: array, items: {type: object, required: [what, reason], properties: {what: {type: string}, reason: {type: string}}}}

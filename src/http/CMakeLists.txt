@@ -4,15 +4,16 @@ find_package(ZLIB REQUIRED)
 find_package(fmt REQUIRED)
 find_package(nlohmann_json REQUIRED)
 
-# The page for browsers becomes part of the program.
+# The page for browsers and the description of the API become part of the program.
 find_file(QUORATE_HIGHLIGHT_JS highlight.min.js PATHS /usr/share/javascript/highlight.js REQUIRED
   DOC "highlight.js with its languages, from the package libjs-highlight.js")
 file(GLOB_RECURSE page_files CONFIGURE_DEPENDS page/*.html page/*.css page/*.js)
+set(openapi ${PROJECT_SOURCE_DIR}/docs/openapi.yaml)
 set(page_source ${CMAKE_CURRENT_BINARY_DIR}/page_files.cc)
 add_custom_command(OUTPUT ${page_source}
   COMMAND ${CMAKE_COMMAND} -DPAGE=${CMAKE_CURRENT_SOURCE_DIR}/page -DHIGHLIGHT_JS=${QUORATE_HIGHLIGHT_JS}
-          -DOUTPUT=${page_source} -P ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
-  DEPENDS ${page_files} ${QUORATE_HIGHLIGHT_JS} ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
+          -DOPENAPI=${openapi} -DOUTPUT=${page_source} -P ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
+  DEPENDS ${page_files} ${openapi} ${QUORATE_HIGHLIGHT_JS} ${PROJECT_SOURCE_DIR}/cmake/QuorateEmbed.cmake
   VERBATIM)
 
 quorate_module(http

@@ -38,6 +38,21 @@ class ConsumersApiTest : public ServerTest {
   const git::SmallPush one_ = git::MakeSmallPush(git::ObjectFormat::kSha1, "one");
 };
 
+TEST_F(ConsumersApiTest, ChangesComeAsOneDocumentOnRequest) {
+  const auto document = [this] {
+    return Body(Request("GET", "/api/v1/repositories/g/a.git/changes?consumer=c",
+                        "Accept: application/json\r\n"));
+  };
+  Make("c");
+  EXPECT_EQ(document(), "{\"changes\":[]}\n");
+  PushBranch("main");
+  PushBranch("next");
+  std::string lines = Changes("consumer=c").substr(4);
+  lines.pop_back();
+  lines.at(lines.find('\n')) = ',';
+  EXPECT_EQ(document(), "{\"changes\":[" + lines + "]}\n");
+}
+
 TEST_F(ConsumersApiTest, AConsumerIsMadeReadsAcknowledgesAndGoes) {
   EXPECT_EQ(Json("GET", kConsumers), "200 {\"consumers\":[]}\n");
   EXPECT_THAT(Make("c"), StartsWith(R"(201 {"name":"c","acknowledged":)"));

@@ -24,13 +24,14 @@ struct PageFile {
   std::string_view bytes;
 };
 
-const std::array<PageFile, 6> kFiles = {{
+const std::array<PageFile, 7> kFiles = {{
     {"/", "text/html; charset=utf-8", kPageHtml},
     {"/-/page.css", "text/css; charset=utf-8", kPageCss},
     {"/-/page.js", "text/javascript; charset=utf-8", kPageJs},
     {"/-/browse.js", "text/javascript; charset=utf-8", kBrowseJs},
     {"/-/account.js", "text/javascript; charset=utf-8", kAccountJs},
     {"/-/highlight.js", "text/javascript; charset=utf-8", kHighlightJs},
+    {"/api/v1/openapi.yaml", "application/yaml", kOpenApiYaml},
 }};
 
 void AddSafety(ResponseHead& head) {

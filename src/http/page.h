@@ -1,4 +1,4 @@
-// The page for browsers. Its files are in src/http/page/ and in the program.
+// Serves the files that the program contains: the page for browsers (src/http/page/), and docs/openapi.yaml.
 #pragma once
 
 #include <string_view>

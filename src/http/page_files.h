@@ -11,6 +11,7 @@ extern const std::string_view kPageJs;
 extern const std::string_view kBrowseJs;
 extern const std::string_view kAccountJs;
 extern const std::string_view kHighlightJs;
+extern const std::string_view kOpenApiYaml;  // docs/openapi.yaml
 
 // Changes whenever one of the files changes.
 extern const std::string_view kPageDigest;

@@ -128,6 +128,7 @@ TEST(RouteMatchTest, AnUnfinishedPathNamesNothing) {
   for (const char* rest : {"", "repositories/", "users/", "users//tokens", "cluster/nodes/1/x"}) {
     EXPECT_EQ(Matched("GET", rest), "not_found") << rest;
   }
+  EXPECT_EQ(Matched("GET", "repositories/team/a.git/unknown"), "not_found");
   EXPECT_EQ(Matched("DELETE", "repositories/team/"), "invalid_argument");
 }
 

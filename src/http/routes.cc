@@ -75,6 +75,7 @@ std::span<const Route> Routes() {
     {"GET",    "/-/browse.js", kProbe, kHere, &ShowPageFile},
     {"GET",    "/-/account.js", kProbe, kHere, &ShowPageFile},
     {"GET",    "/-/highlight.js", kProbe, kHere, &ShowPageFile},
+    {"GET",    "/api/v1/openapi.yaml", kProbe, kHere, &ShowPageFile},
     {"GET",    "/api/v1/server", kProbe, kWithoutMajority, &ShowServer},
 
     // No name has a component that ends with ".git", so a resource cannot hide a repository.

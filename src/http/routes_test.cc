@@ -53,7 +53,7 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kNothing, "/",
       {"GET ", "GET -/page.css", "GET -/page.js", "GET -/browse.js", "GET -/account.js",
        "GET -/highlight.js", "GET readyz", "GET livez", "GET api/v1/server",
-       "POST api/v1/cluster/init"});
+       "GET api/v1/openapi.yaml", "POST api/v1/cluster/init"});
   add(Need::kNoBadToken, api, {"GET repositories", "DELETE session"});
   add(Need::kUser, api, {"POST session"});
   add(Need::kNothing, api, {"GET session/provider", "GET session/callback"});

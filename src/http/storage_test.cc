@@ -13,6 +13,7 @@
 namespace quorate::http {
 namespace {
 
+using testing::AllOf;
 using testing::EndsWith;
 using testing::HasSubstr;
 using testing::StartsWith;
@@ -73,6 +74,22 @@ TEST_F(StorageTest, PacksAreJoinedOnRequest) {
   const std::string described = Json("GET", "/api/v1/repositories/a");
   EXPECT_THAT(described, HasSubstr(R"("packs":1,"objects":9,"last_joined_unix_micros":1)"));
   EXPECT_THAT(Json("POST", "/api/v1/repositories/a/gc", "{}"), HasSubstr(R"("packs_joined":0)"));
+}
+
+TEST_F(StorageTest, AJobAnswersWithOneDocumentOnRequest) {
+  const std::string headers = "Content-Type: application/json\r\nAccept: application/json\r\n";
+  PushPacks(3);
+  const std::string done = Request("POST", "/api/v1/repositories/a.git/gc", headers, "{}");
+  EXPECT_EQ(Status(done), "200");
+  EXPECT_THAT(done, HasSubstr("Content-Type: application/json\r\n"));
+  EXPECT_THAT(Body(done), StartsWith(R"({"packs_joined":3,"objects":9,)"));
+
+  // This job begins, and then finds that the server has no archive.
+  const std::string target = "/api/v1/repositories/a.git/archive";
+  EXPECT_THAT(Json("POST", target, "{}"), AllOf(StartsWith("200"), HasSubstr(R"({"error":)")));
+  const std::string failed = Request("POST", target, headers, "{}");
+  EXPECT_EQ(Status(failed), "404");
+  EXPECT_THAT(Body(failed), StartsWith(R"({"error":{"code":"not_found")"));
 }
 
 TEST_F(StorageTest, DamageIsFoundOnRequest) {

@@ -72,6 +72,18 @@ Result<std::string> ChangeLines(const Changes& changes) {
   return lines;
 }
 
+// Like the lines, the document is made of one change at a time, because a tree of JSON is much larger than its text.
+Result<std::string> ChangesDocument(const Changes& changes) {
+  std::string text = R"({"changes":[)";
+  for (const txn::CommittedChange& change : changes) {
+    text += &change == changes.data() ? "" : ",";
+    text += JsonText(QUORATE_TRY(ChangeJson(change)));
+    text.pop_back();  // The line feed.
+  }
+  text += "]}\n";
+  return text;
+}
+
 struct ChangesQuery {
   std::string consumer;
   std::uint64_t limit = kChangesDefault;
@@ -167,14 +179,19 @@ Awaitable<Status> ShowChanges(Request& request, Exchange& exchange) {
     }
     page = co_await ReadPage(request, *parsed);
   }
-  const Result<std::string> lines = page ? ChangeLines(page->changes) : page.error();
-  if (!lines) {
-    co_return lines.error();
+  if (!page) {
+    co_return page.error();
+  }
+  const bool is_document = WantsJsonDocument(exchange.head().Find("accept"));
+  const Result<std::string> text =
+      is_document ? ChangesDocument(page->changes) : ChangeLines(page->changes);
+  if (!text) {
+    co_return text.error();
   }
   ResponseHead head;
-  head.content_type = "application/x-ndjson";
+  head.content_type = is_document ? "application/json" : "application/x-ndjson";
   head.headers.emplace_back("Cache-Control", "no-store");
-  co_await SendWhole(exchange, std::move(head), *lines);
+  co_await SendWhole(exchange, std::move(head), *text);
   co_return Ok();
 }
 

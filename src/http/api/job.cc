@@ -11,6 +11,7 @@
 
 #include "base/catch_exceptions.h"
 #include "base/mutex.h"
+#include "http/transport/uri.h"
 #include "net/hop.h"
 
 namespace quorate::http {
@@ -69,7 +70,8 @@ class JobRunner {
   Awaitable<void> Tick();
   Awaitable<void> SendProgress(std::string step);
   Awaitable<void> SendLine(Json json);
-  Json Conclude(Result<Json> result) const;
+  Awaitable<void> SendEnd(Result<Json> result);
+  Result<Json> Conclude(Result<Json> result) const;
   // Work that was cut off may have committed a part.
   Code CodeOfCutOff() const { return job_.only_reads ? Code::kUnavailable : Code::kOutcomeUnknown; }
 
@@ -77,6 +79,7 @@ class JobRunner {
   Exchange& exchange_;
   cluster::Repository& repository_;
   const Job& job_;
+  const bool sends_lines_ = !WantsJsonDocument(exchange_.head().Find("accept"));
 
   std::stop_source stop_;
   Steps steps_;
@@ -85,10 +88,12 @@ class JobRunner {
 };
 
 Awaitable<void> JobRunner::Run() {
-  ResponseHead head;
-  head.content_type = "application/x-ndjson";
-  head.headers.emplace_back("Cache-Control", "no-store");
-  exchange_.response().Start(head);
+  if (sends_lines_) {
+    ResponseHead head;
+    head.content_type = "application/x-ndjson";
+    head.headers.emplace_back("Cache-Control", "no-store");
+    exchange_.response().Start(head);
+  }
   last_sent_ = services_.deps.clock.Monotonic();
   const auto cancel = [this] { stop_.request_stop(); };
   auto watch = exchange_.WatchGone(cancel);
@@ -106,21 +111,30 @@ Awaitable<void> JobRunner::Run() {
   for (const std::string& step : steps_.Take()) {
     co_await SendProgress(step);
   }
-  Json last = Conclude(std::move(result));
+  co_await SendEnd(Conclude(std::move(result)));
+}
+
+Awaitable<void> JobRunner::SendEnd(Result<Json> result) {
+  if (!sends_lines_) {
+    auto send =
+        result ? SendJson(exchange_, 200, *result) : SendJsonError(exchange_, result.error());
+    co_return co_await std::move(send);
+  }
+  Json last = result ? Json{{"result", std::move(*result)}} : ErrorJson(result.error());
   co_await SendLine(std::move(last));
   const Status sent = co_await exchange_.response().Finish();
   static_cast<void>(sent);  // A client that left needs no answer.
 }
 
-Json JobRunner::Conclude(Result<Json> result) const {
+Result<Json> JobRunner::Conclude(Result<Json> result) const {
   // Without its files, a repository looks damaged to a reader.
   if ((!result || job_.only_reads) && repository_.closing().stop_requested()) {
-    return ErrorJson(Error(CodeOfCutOff(), "the repository is being closed"));
+    return Error(CodeOfCutOff(), "the repository is being closed");
   }
   if (!result && services_.stopping.load()) {
-    return ErrorJson(Error(CodeOfCutOff(), "the server is stopping"));
+    return Error(CodeOfCutOff(), "the server is stopping");
   }
-  return result ? Json{{"result", std::move(*result)}} : ErrorJson(result.error());
+  return result;
 }
 
 // Tries again while the work is not possible yet.
@@ -203,6 +217,9 @@ Awaitable<void> JobRunner::Tick() {
 }
 
 Awaitable<void> JobRunner::SendProgress(std::string step) {
+  if (!sends_lines_) {
+    co_return;
+  }
   Json line = Json::object();
   line["progress"] = std::move(step);
   co_await SendLine(std::move(line));

@@ -1,6 +1,7 @@
 // RunJob(): answers a request with the progress and the result of work that may take hours.
 //
-// The answer has status 200 and one JSON object a line, as docs/openapi.yaml describes. The work
+// The answer has status 200 and one JSON object a line, as docs/openapi.yaml describes. A client that accepts
+// only application/json gets no progress, and then the result or the error like that of any other route. The work
 // ends early when the client leaves, the server stops, or the repository is deleted.
 #pragma once
 

@@ -64,18 +64,32 @@ std::string MediaType(std::string_view content_type) {
   return absl::AsciiStrToLower(std::string(content_type));
 }
 
-bool AcceptsGzip(std::string_view codings) {
-  while (!codings.empty()) {
-    const std::string_view coding(codings.begin(), std::ranges::find(codings, ','));
-    if (MediaType(coding.substr(std::min(coding.find_first_not_of(" \t"), coding.size()))) ==
-        "gzip") {
-      const std::size_t weight = coding.find('=');
+namespace {
+
+// Whether a list such as "a, b;q=0.5" has `name` with a weight above zero.
+bool ListsWithWeight(std::string_view list, std::string_view name) {
+  while (!list.empty()) {
+    const std::string_view item(list.begin(), std::ranges::find(list, ','));
+    if (MediaType(item.substr(std::min(item.find_first_not_of(" \t"), item.size()))) == name) {
+      const std::size_t weight = std::min(item.find("q="), item.find("Q="));
       return weight == std::string_view::npos ||
-             coding.find_first_of("123456789", weight) != std::string_view::npos;
+             item.find_first_of("123456789", weight) != std::string_view::npos;
     }
-    codings.remove_prefix(std::min(coding.size() + 1, codings.size()));
+    list.remove_prefix(std::min(item.size() + 1, list.size()));
   }
   return false;
+}
+
+}  // namespace
+
+bool AcceptsGzip(std::string_view codings) {
+  return ListsWithWeight(codings, "gzip");
+}
+
+bool WantsJsonDocument(std::string_view accept) {
+  return ListsWithWeight(accept, "application/json") &&
+         !ListsWithWeight(accept, "application/x-ndjson") &&
+         !ListsWithWeight(accept, "application/*") && !ListsWithWeight(accept, "*/*");
 }
 
 }  // namespace quorate::http

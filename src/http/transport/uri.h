@@ -30,4 +30,8 @@ std::string MediaType(std::string_view content_type);
 // Whether the value of Accept-Encoding names gzip with a weight above zero (RFC 9110, 12.5.3).
 bool AcceptsGzip(std::string_view codings);
 
+// Whether the value of Accept names application/json, and rules out lines of JSON. Libraries such as axios
+// send "application/json, */*" unasked, and their users expect the lines.
+bool WantsJsonDocument(std::string_view accept);
+
 }  // namespace quorate::http

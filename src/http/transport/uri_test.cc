@@ -41,5 +41,17 @@ TEST(UriTest, GzipIsAcceptedUnlessItsWeightIsZero) {
   }
 }
 
+TEST(UriTest, ADocumentIsWantedOnlyIfLinesAreRuledOut) {
+  for (const char* accept : {"application/json", "Application/JSON; charset=UTF-8",
+                             "text/plain, application/json;q=0.5", "application/json, */*;q=0"}) {
+    EXPECT_TRUE(WantsJsonDocument(accept)) << accept;
+  }
+  for (const char* accept :
+       {"", "*/*", "application/json;q=0", "application/json, text/plain, */*",
+        "application/json, application/*", "application/x-ndjson, application/json"}) {
+    EXPECT_FALSE(WantsJsonDocument(accept)) << accept;
+  }
+}
+
 }  // namespace
 }  // namespace quorate::http

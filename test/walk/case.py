@@ -82,7 +82,7 @@ class Case:
     def create(self):
         if self.has_repository:
             self.do(self.protocol.CREATE)
-            self.values["partition"] = self.cluster.api("GET", self.fill("/repositories/$repository"))["partition"]
+            self.values["partition"] = self.cluster.api("GET", self.fill("/repositories/$repository.git"))["partition"]
         self.do(*(step for sample in self.samples for step in sample.early))
 
     def prepare(self):

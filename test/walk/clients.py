@@ -11,6 +11,7 @@ import sys
 import urllib.parse
 from pathlib import Path
 
+import description
 import launcher
 from google.protobuf import descriptor_pb2, message_factory, text_format
 from launcher import PATIENCE, Failure
@@ -86,6 +87,8 @@ def judge_http(status, kind, body):
     if kind == "application/x-git-receive-pack-result":
         return judge_report(body)
     last = json.loads(body.splitlines()[-1]) if kind == "application/x-ndjson" and body else {}
+    if kind == "application/json" and b'"prune_error"' in body:
+        last = {"result": json.loads(body)}
     if error := last.get("error"):
         return OF_ERROR_CODE.get(error["code"], Verdict.REFUSED)
     if last.get("result", {}).get("prune_error"):
@@ -103,6 +106,7 @@ def http(node, method, target, body=None, headers=None, over_socket=False):
     response = launcher.request(node.http, method, target, body, sent, body_seconds=PATIENCE, unix_socket=node.socket if over_socket else None)
     if not response.status:
         return Answer(Verdict.BROKEN, "no answer", response.body)
+    node.cluster.undescribed.update(list(description.check_answer(method, target, sent.get("Accept"), response)))
     return Answer(judge_http(response.status, response.headers.get_content_type(), response.body), response.status, response.body, response.headers)
 
 

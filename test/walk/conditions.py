@@ -57,7 +57,7 @@ class Condition:
     def prepare(self, case):
         case.prepare()
         if case.partition == META:  # A node may use the previous users until it catches up.
-            clients.http(self.entry, "GET", "/api/v1/repositories/absent")
+            clients.http(self.entry, "GET", "/api/v1/repositories/absent.git")
 
     def send_all(self, case):
         """Returns when the fault may end."""
@@ -121,7 +121,7 @@ class Condition:
         if case.partition == META:
             self.prepare(case)
         else:
-            clients.http(self.entry, "GET", case.fill("/api/v1/repositories/$repository")).require()
+            clients.http(self.entry, "GET", case.fill("/api/v1/repositories/$repository.git")).require()
         with begin_fault() as fault:
             if case.partition == META:
                 self.change_catalog(case)

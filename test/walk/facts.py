@@ -12,19 +12,19 @@ def get(case, path, headers=None):
 
 def repositories(case):
     """Comes first: a node passes a read barrier of the catalog before it reports a name as unknown."""
-    get(case, "/repositories/absent")
+    get(case, "/repositories/absent.git")
     for key in ("new", "pool") if case.sample.is_rpc else ("new",):
-        if found := get(case, f"/repositories/${key}?refs=100"):
+        if found := get(case, f"/repositories/${key}.git?refs=100"):
             yield f"{key} with {len(found['refs'])} references"
-    if case.has_repository and get(case, "/repositories/$repository").get("name") == case.values["repository"]:
+    if case.has_repository and get(case, "/repositories/$repository.git").get("name") == case.values["repository"]:
         yield "repository"
-        events = get(case, "/repositories/$repository/log")["events"]
+        events = get(case, "/repositories/$repository.git/log")["events"]
         yield from (f"{'write' if event['new'] else 'delete'} {event['ref']}" for event in events if event["lsn"] > events[-1]["lsn"])
-        yield from (f"config {variable['name']}" for variable in get(case, "/repositories/$repository/config")["config"])
+        yield from (f"config {variable['name']}" for variable in get(case, "/repositories/$repository.git/config")["config"])
 
 
 def consumers(case):
-    for consumer in get(case, "/repositories/$repository/consumers")["consumers"]:
+    for consumer in get(case, "/repositories/$repository.git/consumers")["consumers"]:
         yield "consumer"
         if consumer["acknowledged"] > consumer["created"]:
             yield "acknowledged"
@@ -32,7 +32,7 @@ def consumers(case):
 
 def transactions(case):
     """Needs a consumer, which also sees the changes of hidden references."""
-    answer = clients.http(case.cluster.nodes[LEADER], "GET", case.fill("/api/v1/repositories/$repository/changes?consumer=$id"))
+    answer = clients.http(case.cluster.nodes[LEADER], "GET", case.fill("/api/v1/repositories/$repository.git/changes?consumer=$id"))
     return ["transaction"] * len(answer.require().body.splitlines())
 
 

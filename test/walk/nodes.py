@@ -119,6 +119,7 @@ class Cluster:
     def __init__(self, binary, folder, neighbours):
         self.binary, self.folder, self.neighbours = binary, folder, neighbours
         self.nodes, self.token = {}, None
+        self.undescribed = set()  # How answers have differed from docs/openapi.yaml.
         (folder / "archive").mkdir()
         (folder / "secret").touch(0o600)
         (folder / "secret").write_text(clients.GITALY_TOKEN)

@@ -164,6 +164,7 @@ ABSENT_ID = "1" * 40
 PURGE_ABSENT = route(f"POST {REPOSITORY}/purge", {"objects": [ABSENT_ID]})
 DRAIN_SPARE = route(f"POST {NODE}/drain", node=str(SPARE))
 
+AS_DOCUMENT = {"headers": {"Accept": "application/json"}, "variant": "document"}
 AGREES = {"loser": Loser.MAY_AGREE}
 CONFIGURES = {"audit": "repository configured", **AGREES}
 # The leader queues the writes of a branch, so only a push can overtake one.
@@ -199,6 +200,9 @@ CONTENTS = [
     read(f"GET {REPOSITORY}/tree", "$readme"),
     *(read(f"GET {REPOSITORY}/{view}", "second", query="path=README.md") for view in ("file", "blame", "text", "markdown")),
     read(f"GET {REPOSITORY}/commits", "Add main"),
+    read(f"GET {REPOSITORY}/refs", "subject", query="details=true", variant="details"),
+    read(f"GET {REPOSITORY}/tree", "subject", query="details=true&last_commits=true", variant="details"),
+    read(f"GET {REPOSITORY}/commits", "ref_count", query="path=README.md&follow=true&refs=true", variant="details"),
     read(f"GET {REPOSITORY}/diff", "second"),
     read(f"GET {REPOSITORY}/search", "README.md", query="q=second"),
     read(f"GET {REPOSITORY}/archive", "README.md", query="format=zip", prepare=[UPLOAD]),
@@ -206,6 +210,7 @@ CONTENTS = [
     write(f"POST {REPOSITORY}/merges", MOVES_MAIN, {"branch": "main", "source": "side"}, **ON_THE_TIP),
     write(f"POST {REPOSITORY}/refs", ["+write refs/tags/v2"], send=ADD_TAG),
     read(f"GET {REPOSITORY}/lfs/files", "$lfs_id", prepare=[UPLOAD]),
+    read(f"GET {REPOSITORY}/lfs/files", "$lfs_id", prepare=[UPLOAD], **AS_DOCUMENT),
     read(f"GET {REPOSITORY}/lfs/without-pointers", "bytes", prepare=[UPLOAD]),
     read(f"GET {REPOSITORY}/lfs/locks", "large", prepare=[LOCK]),
     write(f"DELETE {REPOSITORY}/lfs/locks", ["-lock"], query="path=large", prepare=[LOCK], observe=[facts.lfs], **AGREES),
@@ -234,6 +239,7 @@ REPOSITORIES = [
         f"PATCH {REPOSITORY}/config", ["+config transfer.hiderefs"], {"config": [{"name": "transfer.hideRefs", "values": ["refs/a"]}]}, **CONFIGURES
     ),
     read(f"GET {REPOSITORY}/changes", "refs/tags/v2", query="consumer=$id", prepare=[ADD_CONSUMER, ADD_TAG]),
+    read(f"GET {REPOSITORY}/changes", "refs/tags/v2", query="consumer=$id", prepare=[ADD_CONSUMER, ADD_TAG], **AS_DOCUMENT),
     read(f"GET {REPOSITORY}/consumers", "$id", prepare=[ADD_CONSUMER]),
     write(f"POST {REPOSITORY}/consumers", ["+consumer"], send=ADD_CONSUMER, observe=[facts.consumers]),
     write(
@@ -246,6 +252,7 @@ REPOSITORIES = [
     ),
     write(f"DELETE {REPOSITORY}/consumers/{{consumer}}", ["-consumer"], prepare=[ADD_CONSUMER], observe=[facts.consumers]),
     write(f"POST {REPOSITORY}/gc", ["-side commit"], {"prune_seconds": 0, "without_archive": True}, **REMOVES_SIDE),
+    write(f"POST {REPOSITORY}/gc", ["-side commit"], {"prune_seconds": 0, "without_archive": True}, **REMOVES_SIDE, **AS_DOCUMENT),
     write(f"POST {REPOSITORY}/purge", ["-side commit"], {"objects": ["$side_file"]}, **REMOVES_SIDE),
     read(f"POST {REPOSITORY}/purge/check", "$readme", {"objects": ["$readme"]}),
     read(f"GET {REPOSITORY}/purged", ABSENT_ID, early=[PURGE_ABSENT]),
@@ -345,8 +352,10 @@ SERVER = [
     *(server_read(f"GET {path}", r"\w") for path in ("/readyz", "/livez", "/", "/-/page.css")),
     *(server_read(f"GET /-/{script}.js", "function") for script in ("page", "browse", "account", "highlight")),
     server_read("GET /metrics", "quorate_transactions_total"),
+    server_read(f"GET {API}/openapi.yaml", "operationId: showOpenApi"),
     server_read(f"GET {API}/server", '"has_users":true'),
     server_read(f"GET {API}/cluster", "$id"),
+    server_read(f"GET {API}/cluster", "tolerance", query="summary=true&health=true", variant="health"),
     server_read(f"GET {API}/cluster/top", "callers"),
     server_read(f"POST {API}/cluster/init", '"founded":false'),
     server_read(f"POST {API}/cluster/leader", f'"leader":{OTHER}', {"partition": "$partition", "node": OTHER}, is_job=True),

@@ -6,6 +6,7 @@ import routes
 import rpcs
 from clients import ROOT
 from conditions import CONDITIONS
+from description import check_description
 from known_limits import LIMITS
 from samples import Write, second_steps
 
@@ -24,6 +25,7 @@ def find_rows():
 
 
 def check_tables():
+    yield from check_description()
     rows, sampled = dict(find_rows()), {sample.row for sample in SAMPLES}
     writing = {sample.row for sample in SAMPLES if isinstance(sample, Write)}
     for row, writes in rows.items():

@@ -47,6 +47,9 @@ class Walk:
                 self.try_case(case)
         for case, answer in self.refused:  # Background work may have finished what a refused request began.
             self.report(case.sample, check_write(case, answer, REFUSALS))
+        for finding in sorted(self.cluster.undescribed):
+            self.findings.add(finding)
+            print(f"FAILED: {finding}")
         self.check_nodes()
         count = sum(len(case.samples) for case in self.cases)
         print(f"{self.options.condition}: {count} requests, {len(self.findings)} findings, {len(self.excused)} known limits")
@@ -106,7 +109,7 @@ def walk(options, share):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("condition", choices=["tables", *CONDITIONS], help="'tables' only checks that every row has a sample or a reason")
+    parser.add_argument("condition", choices=["tables", *CONDITIONS], help="'tables' checks only the samples and docs/openapi.yaml")
     parser.add_argument("binary", nargs="?", default="build/dev/src/server/quorate")
     parser.add_argument("--only", default="", metavar="PATTERN", help="the samples whose names match")
     parser.add_argument("--clusters", type=int, choices=range(1, 9), default=1, help="divide the samples among so many clusters, which run in turn")

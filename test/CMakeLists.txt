@@ -177,6 +177,9 @@ foreach(name tables stalled_apply lost_race leader_change lagging_replica leavin
   set_tests_properties(walk.${name} PROPERTIES LABELS "e2e;extended" TIMEOUT 900)
 endforeach()
 set_tests_properties(walk.tables walk.stalled_apply PROPERTIES LABELS e2e)
+# Installs the generators and their clients' packages.
+add_test(NAME examples.backends COMMAND ${test_python} -B ${CMAKE_CURRENT_SOURCE_DIR}/examples/run.py $<TARGET_FILE:quorate>)
+set_tests_properties(examples.backends PROPERTIES LABELS slow TIMEOUT 1200 SKIP_RETURN_CODE 77)
 set(runbooks ${test_python} -B ${CMAKE_CURRENT_SOURCE_DIR}/runbooks/run.py $<TARGET_FILE:quorate>)
 add_test(NAME runbooks.small COMMAND ${runbooks} --seed 1)
 set_tests_properties(runbooks.small PROPERTIES LABELS "e2e;extended" TIMEOUT 1800 SKIP_RETURN_CODE 77)

@@ -1,0 +1,82 @@
+// Takes a repository from a template to its deletion, and survives the loss of a node. See ../README.md.
+import { randomBytes } from "node:crypto";
+import { setTimeout } from "node:timers/promises";
+import createClient, { type Client } from "openapi-fetch";
+import type { components, paths } from "./quorate.d.ts";
+
+type Answer<T> = { data?: T; error?: components["schemas"]["ErrorAnswer"]; response: Response };
+type Send<T> = (api: Client<paths, "application/json">) => Promise<Answer<T>>;
+
+const REPOSITORY = "/api/v1/repositories/{repository}.git";
+const servers = process.env.QUORATE_SERVERS!.split(",");
+const randomId = () => randomBytes(16).toString("hex");
+
+/** Sends the request to one node after the other, until the answer is final. A refusal has its code as `cause`. */
+async function call<T>(send: Send<T>, token = process.env.QUORATE_TOKEN): Promise<T> {
+  const headers = { Accept: "application/json", Authorization: `Bearer ${token}` };
+  for (let attempt = 0; attempt < 120; attempt++) {
+    const answer = await send(createClient({ baseUrl: servers[0], headers })).catch((lost: Error) => lost);
+    if (!(answer instanceof Error)) {
+      if (answer.data !== undefined) return answer.data;
+      if (![408, 429, 500, 503].includes(answer.response.status)) {
+        throw new Error(answer.error?.error.message, { cause: answer.error?.error.code });
+      }
+    }
+    console.log(`leaving ${servers[0]}: ${answer instanceof Error ? answer.message : answer.error?.error.message}`);
+    servers.push(servers.shift()!);
+    await setTimeout(1000);
+  }
+  throw new Error("no node has served the request");
+}
+
+/** An attempt whose answer was lost may have done the work. */
+async function ensure<T>(send: Send<T>, codeIfDone = "already_exists"): Promise<void> {
+  await call(send).catch((refusal: Error) => {
+    if (refusal.cause !== codeIfDone) throw refusal;
+  });
+}
+
+/** Each attempt takes a new name. A token whose answer was lost expires unused. */
+async function mintToken(scope: string): Promise<string> {
+  const { user } = await call((api) => api.GET("/api/v1/whoami"));
+  if (user === null) throw new Error("the server has no users");
+  const limits = { scope, level: "write", expires_unix: Math.floor(Date.now() / 1000) + 600 } as const;
+  const { token } = await call((api) =>
+    api.POST("/api/v1/users/{user}/tokens", { params: { path: { user } }, body: { name: `agent-${randomId()}`, ...limits } }),
+  );
+  return token;
+}
+
+const template = process.argv[2]!;
+const name = `apps/${randomId()}`;
+const path = { repository: name };
+await ensure((api) => api.POST(`${REPOSITORY}/fork`, { params: { path: { repository: template } }, body: { name } }));
+await ensure((api) => api.POST(`${REPOSITORY}/consumers`, { params: { path }, body: { name: "indexer" } }));
+const agent = await mintToken(name);
+console.log(`forked ${template} to ${name}`);
+
+// All attempts of a write have the same transaction id, so it lands once.
+const newWrite = () => ({ path, header: { "Quorate-Transaction": randomId() } });
+for (let step = 1; step <= 10; step++) {
+  const files = [{ path: "notes.md", content: `Step ${step}\n` }];
+  const commit = { params: newWrite(), body: { branch: "agent", start: "main", message: `Take step ${step}`, files } };
+  console.log("committed", (await call((api) => api.POST(`${REPOSITORY}/commits`, commit), agent)).commit);
+}
+const merge = { params: newWrite(), body: { branch: "main", source: "agent" } };
+console.log("merged", (await call((api) => api.POST(`${REPOSITORY}/merges`, merge), agent)).commit);
+
+const consumer = "indexer";
+const { changes } = await call((api) => api.GET(`${REPOSITORY}/changes`, { params: { path, query: { consumer } } }));
+const body = { lsn: changes.at(-1)!.lsn };
+await call((api) => api.POST(`${REPOSITORY}/consumers/{consumer}/ack`, { params: { path: { ...path, consumer } }, body }));
+console.log(`indexed ${changes.flatMap((change) => change.refs).length} updates`);
+const { objects } = await call((api) => api.POST(`${REPOSITORY}/gc`, { params: { path }, body: {} }));
+console.log(`repacked ${objects} objects`);
+
+const copy = { path: { repository: `${name}-restored` } };
+await ensure((api) => api.DELETE(REPOSITORY, { params: { path } }), "not_found");
+await ensure((api) => api.POST(`${REPOSITORY}/restore`, { params: copy, body: { from: name } }));
+const { text } = await call((api) => api.GET(`${REPOSITORY}/text`, { params: { ...copy, query: { path: "notes.md" } } }));
+console.log("restored", text?.trim());
+await ensure((api) => api.DELETE(REPOSITORY, { params: copy }), "not_found");
+console.log("deleted", name);

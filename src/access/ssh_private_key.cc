@@ -36,17 +36,6 @@ void SkipSshBytes(std::string_view& rest, std::size_t count) {
   rest.remove_prefix(std::min(count, rest.size()));
 }
 
-EVP_PKEY* KeyFromParameters(const char* algorithm, OSSL_PARAM_BLD* builder) {
-  const OwnedBySsl<OSSL_PARAM> parameters(OSSL_PARAM_BLD_to_param(builder), OSSL_PARAM_free);
-  const OwnedBySsl<EVP_PKEY_CTX> context(EVP_PKEY_CTX_new_from_name(nullptr, algorithm, nullptr),
-                                         EVP_PKEY_CTX_free);
-  EVP_PKEY* key = nullptr;
-  if (parameters != nullptr && EVP_PKEY_fromdata_init(context.get()) == 1) {
-    EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_KEYPAIR, parameters.get());
-  }
-  return key;
-}
-
 // `fields` follow the type in the private part of the file. Null: they are damaged.
 EVP_PKEY* KeyFromSshFields(const SshScheme& scheme, std::string_view fields) {
   if (scheme.family == SshScheme::Family::kEd25519) {
@@ -151,6 +140,17 @@ std::string SshNumber(const BIGNUM* number) {
   std::string bytes(static_cast<std::size_t>(BN_num_bits(number) / 8 + 1), '\0');
   BN_bn2binpad(number, SpaceForSsl(bytes), static_cast<int>(bytes.size()));
   return SshString(bytes);
+}
+
+EVP_PKEY* KeyFromParameters(const char* algorithm, OSSL_PARAM_BLD* builder) {
+  const OwnedBySsl<OSSL_PARAM> parameters(OSSL_PARAM_BLD_to_param(builder), OSSL_PARAM_free);
+  const OwnedBySsl<EVP_PKEY_CTX> context(EVP_PKEY_CTX_new_from_name(nullptr, algorithm, nullptr),
+                                         EVP_PKEY_CTX_free);
+  EVP_PKEY* key = nullptr;
+  if (parameters != nullptr && EVP_PKEY_fromdata_init(context.get()) == 1) {
+    EVP_PKEY_fromdata(context.get(), &key, EVP_PKEY_KEYPAIR, parameters.get());
+  }
+  return key;
 }
 
 Result<SshPrivateKey> ReadOpenSshKey(std::string_view file) {

@@ -30,6 +30,9 @@ std::string SshNumber(const BIGNUM* number);
 std::string_view TakeSshString(std::string_view& rest);
 OwnedBySsl<BIGNUM> TakeSshNumber(std::string_view& rest);
 
+// Returns a public or private key that the caller owns, or null if the parameters are damaged.
+EVP_PKEY* KeyFromParameters(const char* algorithm, OSSL_PARAM_BLD* builder);
+
 struct SshScheme {
   enum class Family : std::uint8_t { kEd25519, kRsa, kEcdsa };
 

@@ -360,7 +360,7 @@ Result<bool> Puller::LosesTooMuch(const std::vector<RefMove>& moves) {
 // Drops the moves that a rule forbids, and describes them.
 Result<std::string> Puller::HoldBack(ScratchResults& results) {
   const git::SharedSettings settings = QUORATE_TRY(CurrentSettings());
-  service::CommitRules rules(InheritedRules(), nullptr);
+  service::CommitRules rules(InheritedRules(), {}, nullptr);
   std::set<std::string> held;
   std::set<std::string> reasons;
   for (const RefMove& move : results.moves()) {
@@ -433,7 +433,8 @@ Status Puller::ValidateCommits(const ScratchResults& results, objects::PackRecei
       tips.push_back(move.value);
     }
   }
-  const std::string faults = QUORATE_TRY(service::CommitRules(inherited, &pack).FindFaults(tips));
+  service::CommitRules rules(inherited, {.table = &run_.node().access()}, &pack);
+  const std::string faults = QUORATE_TRY(rules.FindFaults(tips));
   return faults.empty()
              ? Ok()
              : Status(Error(Code::kInvalidArgument, "a commit of the source is refused: " +

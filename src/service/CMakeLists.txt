@@ -80,6 +80,7 @@ quorate_module(service
     admission/deadlock_breaker.h
     admission/request_table.h
     push/commit_rules.h
+    push/commit_signatures.h
     push/default_branch.h
     push/first_push.h
     push/held_commit.h
@@ -200,6 +201,7 @@ quorate_module(service
     admission/deadlock_breaker.cc
     admission/request_table.cc
     push/commit_rules.cc
+    push/commit_signatures.cc
     push/default_branch.cc
     push/first_push.cc
     push/import_push.cc

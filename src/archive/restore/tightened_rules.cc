@@ -15,6 +15,7 @@
 #include "git/config/config_value.h"
 #include "git/config/repository_settings.h"
 #include "git/rules/hidden_refs.h"
+#include "git/rules/push_rules.h"
 #include "git/rules/ref_protection.h"
 
 namespace quorate::archive {
@@ -160,6 +161,17 @@ void TightenProtection(const git::RefProtection* before, const git::RefProtectio
   }
 }
 
+// A list of signers takes no right away unless signatures are verified.
+void TightenSigners(const Variables& moment, const Variables& later, TightenedRules& found) {
+  const git::PushRules after = SettingsOf(later).push_rules;
+  const auto [kept, lost] = CompareHolders(SettingsOf(moment).push_rules.signers, after.signers);
+  if (after.verified_only && !lost.empty()) {
+    found.rights.push_back(fmt::format("the right of {} to sign commits", fmt::join(lost, ", ")));
+    const Result<std::vector<std::string>> values = git::FormatHolders(kept);
+    found.changes[std::string(git::kSignersRule)] = values ? *values : std::vector<std::string>();
+  }
+}
+
 int RankForcePushes(const Variables& variables) {
   return SettingsOf(variables).deny_non_fast_forwards ? 0 : 1;
 }
@@ -227,6 +239,7 @@ TightenedRules FindTightenedRules(const Variables& moment, const Variables& late
   TightenedRules found;
   TightenHiding(moment, later, found);
   TightenDenials(moment, later, found);
+  TightenSigners(moment, later, found);
   const std::vector<git::RefProtection> before = SettingsOf(moment).protections;
   const std::vector<git::RefProtection> after = SettingsOf(later).protections;
   for (const git::RefProtection& rule : after) {

@@ -1,5 +1,5 @@
-// Finds the rights that hideRefs, protect.*, receive.deny* and uploadpack.allow*SHA1InWant have
-// taken away since a moment.
+// Finds the rights that hideRefs, protect.*, pushRule.signers, receive.deny* and
+// uploadpack.allow*SHA1InWant have taken away since a moment.
 // docs/decisions/0081-a-restore-repeats-revocations.md.
 #pragma once
 

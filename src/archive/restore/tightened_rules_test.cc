@@ -116,6 +116,17 @@ TEST(TightenedRulesTest, FetchesByIdKeepTheStricterLimit) {
                           "the right to fetch objects by id");
 }
 
+TEST(TightenedRulesTest, ARemovedSignerStaysRemoved) {
+  const Variables moment = {{"pushrule.signed", {"verified"}},
+                            {"pushrule.signers", {"ann", "bob"}}};
+  const Variables later = {{"pushrule.signed", {"verified"}}, {"pushrule.signers", {"bob", "eve"}}};
+
+  const TightenedRules found = FindTightenedRules(moment, later);
+  EXPECT_EQ(found.changes, (Variables{{"pushrule.signers", {"bob"}}}));
+  EXPECT_THAT(found.rights, ElementsAre("the right of ann to sign commits"));
+  EXPECT_THAT(FindTightenedRules(moment, {}).changes, IsEmpty());
+}
+
 TEST(TightenedRulesTest, RulesForCommitsAndLimitsAreNotRights) {
   const Variables later = {{"pushrule.signed", {"true"}},
                            {"receive.fsckobjects", {"true"}},

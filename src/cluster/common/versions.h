@@ -16,6 +16,7 @@ inline constexpr std::uint32_t kVersionOfRunningTime = 7;  // The counter by whi
 inline constexpr std::uint32_t kVersionOfPurgedIds   = 7;  // A repository remembers its purged objects, and its restored copies.
 inline constexpr std::uint32_t kVersionOfEventStarts = 7;  // A webhook starts at a position of the log, and its positions are archived.
 inline constexpr std::uint32_t kVersionOfSuspensions = 7;  // Suspended credentials; SSH keys that expire.
+inline constexpr std::uint32_t kVersionOfSigners     = 7;  // pushRule.signed = verified, and pushRule.signers.
 // clang-format on
 
 // `quorate cluster status` lists each Protection as waiting until the cluster version has risen to

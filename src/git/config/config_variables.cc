@@ -11,6 +11,7 @@
 #include "git/object/fsck_levels.h"
 #include "git/ref_name.h"
 #include "git/rules/pattern_set.h"
+#include "git/rules/push_rules.h"
 #include "git/rules/ref_protection.h"
 
 namespace quorate::git {
@@ -26,6 +27,8 @@ enum class Type : std::uint8_t {
   kHiddenRef,     // A reference, perhaps with "!" and "^" in front.
   kFsckSeverity,  // error, warn, ignore.
   kSubject,       // A user or a group.
+  kSigned,        // A boolean, or: verified.
+  kSigner,        // A user or a group, but no keyword.
   kPattern,       // A regular expression.
   kEncoding,      // A name that iconv(3) knows.
 };
@@ -150,7 +153,8 @@ constexpr auto kVariables = std::to_array<Variable>({
     Obeyed("pushrule.locks", Type::kBool),
     Number("pushrule.maxfilesize", Reader::kServer, 0, kInt64Max),
     Obeyed("pushrule.message", Type::kPattern),
-    Obeyed("pushrule.signed", Type::kBool),
+    Obeyed("pushrule.signed", Type::kSigned),
+    Obeyed("pushrule.signers", Type::kSigner),
     Refused("pushrule.*", "there is no such rule"),
 
     Obeyed("receive.advertiseatomic", Type::kBool),
@@ -333,6 +337,10 @@ bool IsHiddenRef(std::string_view value) {
   return value == "refs" || value == "HEAD" || IsValidRefName(value);
 }
 
+bool IsSubject(std::string_view value) {
+  return !value.empty() && value.find_first_of(" ,/") == std::string_view::npos;
+}
+
 // Returns the value in Git's simplest spelling, or nullopt if it has the wrong type.
 std::optional<std::string> Normalize(const Variable& variable, const std::string& value) {
   switch (variable.type) {
@@ -360,9 +368,12 @@ std::optional<std::string> Normalize(const Variable& variable, const std::string
     case Type::kHiddenRef:
       return IsHiddenRef(value) ? std::optional(value) : std::nullopt;
     case Type::kSubject:
-      return value.empty() || value.find_first_of(" ,/") != std::string::npos
-                 ? std::nullopt
-                 : std::optional(value);
+      return IsSubject(value) ? std::optional(value) : std::nullopt;
+    case Type::kSigned:
+      return ParseConfigBool(value) || value == kVerifiedLevel ? std::optional(value)
+                                                               : std::nullopt;
+    case Type::kSigner:
+      return IsSubject(value) && !IsKeyword(value) ? std::optional(value) : std::nullopt;
     case Type::kPattern:
       return IsPattern(value) ? std::optional(value) : std::nullopt;
     case Type::kEncoding:
@@ -396,6 +407,10 @@ std::string DescribeType(const Variable& variable) {
       return "error, warn or ignore";
     case Type::kSubject:
       return "a user, a group, writers or nobody; give several values for several of them";
+    case Type::kSigned:
+      return "true, false or verified";
+    case Type::kSigner:
+      return "a user, a group or authenticated; give several values for several of them";
     case Type::kPattern:
       return "an extended regular expression";
     case Type::kEncoding:

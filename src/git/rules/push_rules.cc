@@ -7,6 +7,7 @@
 #include <set>
 #include <utility>
 
+#include "base/check.h"
 #include "base/utf8.h"
 #include "git/config/config_value.h"
 
@@ -57,7 +58,7 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
       {"pushrule.email", &rules.email},
       {"pushrule.branch", &rules.branch},
       {"pushrule.forbiddenfile", &rules.forbidden_file}};
-  const std::map<std::string_view, bool*> flags = {{"pushrule.signed", &rules.signed_only},
+  const std::map<std::string_view, bool*> flags = {{kSignedRule, &rules.signed_only},
                                                    {"pushrule.lfs", &rules.lfs_files},
                                                    {"pushrule.locks", &rules.lfs_locks}};
   for (const ConfigEntry& entry : entries) {
@@ -69,6 +70,13 @@ PushRules ParsePushRules(const std::vector<ConfigEntry>& entries) {
     }
     if (const auto flag = flags.find(entry.name); flag != flags.end() && !entry.values.empty()) {
       *flag->second = ParseConfigBool(entry.values.back()).value_or(*flag->second);
+    }
+    if (entry.name == kSignedRule && !entry.values.empty()) {
+      rules.verified_only = entry.values.back() == kVerifiedLevel;
+      rules.signed_only = rules.signed_only || rules.verified_only;
+    }
+    if (entry.name == kSignersRule) {
+      rules.signers = ParseHolders(entry.values);
     }
     if (entry.name == "pushrule.maxfilesize" && !entry.values.empty()) {
       rules.file_bytes_max = static_cast<std::uint64_t>(
@@ -172,6 +180,13 @@ Result<PushRuleValidator::Visit> PushRuleValidator::ValidateCommit(const ObjectI
       fmt::format("{} ({})", ShortId(id), VisibleText(message.substr(0, message.find('\n')), 60));
   const int faults = count_;
   ValidateHeaders(commit, name);
+  if (rules_.verified_only && HasSignature(commit)) {
+    QUORATE_CHECK(fault_of_signature_ != nullptr);
+    if (const std::string fault = QUORATE_TRY(fault_of_signature_(object->content));
+        !fault.empty()) {
+      Say(name, fault);
+    }
+  }
   if (ValidatesFiles()) {
     QUORATE_TRY(ValidateFiles(commit, name));
   }

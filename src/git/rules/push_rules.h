@@ -21,10 +21,14 @@
 #include "git/object/parsed_object.h"
 #include "git/object/tree_diff.h"
 #include "git/rules/pattern_set.h"
+#include "git/rules/ref_protection.h"
 
 namespace quorate::git {
 
 inline constexpr std::string_view kPushRuleSection = "pushrule.";
+inline constexpr std::string_view kSignedRule = "pushrule.signed";
+inline constexpr std::string_view kVerifiedLevel =
+    "verified";  // Of kSignedRule, beside true and false.
 
 struct PushRules {
   // A text must match one of the patterns (pattern_set.h), if there are any.
@@ -34,6 +38,8 @@ struct PushRules {
   std::vector<std::string> forbidden_file{};
   std::uint64_t file_bytes_max = 0;  // 0: any size.
   bool signed_only = false;
+  bool verified_only = false;        // Implies `signed_only`.
+  RefProtection::Holders signers{};  // Their keys count, beside those of the pushing user.
   // The owner of a PushRuleValidator turns these two into PushRuleValidator::FileChecks.
   bool lfs_files = true;
   bool lfs_locks = false;
@@ -77,6 +83,10 @@ class PushRuleValidator {
 
   // Before the first commit is validated.
   void CheckFilesWith(FileChecks checks) { checks_ = std::move(checks); }
+  // Likewise, and required for PushRules::verified_only. `check` gets the content of a commit that has a signature, and
+  // returns "" or what is wrong.
+  using SignatureCheck = std::function<Result<std::string>(std::string_view commit)>;
+  void CheckSignaturesWith(SignatureCheck check) { fault_of_signature_ = std::move(check); }
   // Otherwise it allows every commit and object.
   bool validates_commits() const { return rules_.validate_commits() || ValidatesFiles(); }
 
@@ -118,6 +128,7 @@ class PushRuleValidator {
   const PushRules& rules_;
   const Objects objects_;
   FileChecks checks_;
+  SignatureCheck fault_of_signature_;
   PatternSet message_;
   PatternSet email_;
   PatternSet branch_;

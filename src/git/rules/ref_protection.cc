@@ -96,6 +96,10 @@ void ReadProtection(std::string_view name, const std::vector<std::string>& value
                            : rule->remove) = ParseHolders(values);
 }
 
+bool NamesHolders(std::string_view variable) {
+  return variable.starts_with(kProtectSection) || variable == kSignersRule;
+}
+
 RefProtection::Holders ParseHolders(const std::vector<std::string>& values) {
   const auto times = values.empty() ? std::nullopt : ParseTimes(values.back());
   RefProtection::Holders holders;
@@ -129,7 +133,7 @@ Result<std::vector<std::string>> FormatHolders(const RefProtection::Holders& hol
 }
 
 std::vector<std::string> ValuesForPeople(std::string_view name, std::vector<std::string> values) {
-  if (name.starts_with(kProtectSection) && ParseHolders(values).size() < values.size()) {
+  if (NamesHolders(name) && ParseHolders(values).size() < values.size()) {
     values.pop_back();
   }
   return values;

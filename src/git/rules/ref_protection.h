@@ -19,6 +19,7 @@
 namespace quorate::git {
 
 inline constexpr std::string_view kProtectSection = "protect.";
+inline constexpr std::string_view kSignersRule = "pushrule.signers";
 
 struct RefProtection {
   // A user or a group.
@@ -45,6 +46,8 @@ Status CheckProtectionName(std::string_view name);
 void ReadProtection(std::string_view name, const std::vector<std::string>& values,
                     std::vector<RefProtection>& protections);
 
+// Whether the values of the variable are users and groups.
+bool NamesHolders(std::string_view variable);
 // The values of a variable, as they are stored.
 RefProtection::Holders ParseHolders(const std::vector<std::string>& values);
 // kInvalidArgument: they are too many for one variable.

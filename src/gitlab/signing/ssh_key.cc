@@ -8,11 +8,13 @@
 #include <algorithm>
 #include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "access/ssh_private_key.h"
+#include "access/ssh_signature.h"
 #include "base/bytes.h"
 #include "base/secret_text.h"
 #include "gitlab/signing/signing_key.h"
@@ -26,8 +28,6 @@ using access::SpaceForSsl;
 using access::SshNumber;
 using access::SshScheme;
 using access::SshString;
-using access::TakeSshNumber;
-using access::TakeSshString;
 
 // OpenSSL has the two numbers of ECDSA in DER.
 std::string EcdsaForSsh(std::string_view der) {
@@ -39,26 +39,9 @@ std::string EcdsaForSsh(std::string_view der) {
              : SshNumber(ECDSA_SIG_get0_r(pair.get())) + SshNumber(ECDSA_SIG_get0_s(pair.get()));
 }
 
-std::string EcdsaForSsl(std::string_view numbers) {
-  const OwnedBySsl<ECDSA_SIG> pair(ECDSA_SIG_new(), ECDSA_SIG_free);
-  BIGNUM* const first = TakeSshNumber(numbers).release();
-  ECDSA_SIG_set0(pair.get(), first, TakeSshNumber(numbers).release());
-  std::string der(static_cast<std::size_t>(std::max(i2d_ECDSA_SIG(pair.get(), nullptr), 0)), '\0');
-  unsigned char* next = SpaceForSsl(der);
-  i2d_ECDSA_SIG(pair.get(), &next);
-  return der;
-}
-
 // The namespace, a reserved field, and the digest of the text.
 std::string SshPurpose() {
   return SshString("git") + SshString("") + SshString("sha512");
-}
-
-std::string WhatSshSigns(std::string_view text) {
-  std::string digest(EVP_MAX_MD_SIZE, '\0');
-  unsigned int size = 0;
-  EVP_Digest(text.data(), text.size(), SpaceForSsl(digest), &size, EVP_sha512(), nullptr);
-  return "SSHSIG" + SshPurpose() + SshString(digest.substr(0, size));
 }
 
 class SshKey final : public SigningKey {
@@ -83,24 +66,8 @@ class SshKey final : public SigningKey {
   }
 
   Result<bool> Verify(std::string_view signature, std::string_view text) const override {
-    const std::string tail = AfterHead(signature);
-    std::string_view rest = tail;
-    std::string_view inner = TakeSshString(rest);
-    if (TakeSshString(inner) != scheme_.signature_type) {
-      return false;
-    }
-    const std::string_view value = TakeSshString(inner);
-    const std::string raw = is_ecdsa() ? EcdsaForSsl(value) : std::string(value);
-    const std::string data = WhatSshSigns(text);
-    const OwnedBySsl<EVP_MD_CTX> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);
-    if (EVP_DigestVerifyInit_ex(context.get(), nullptr, scheme_.digest, nullptr, nullptr,
-                                key_.get(), nullptr) != 1) {
-      return Failure();
-    }
-    const bool holds = EVP_DigestVerify(context.get(), BytesForSsl(raw), raw.size(),
-                                        BytesForSsl(data), data.size()) == 1;
-    ERR_clear_error();
-    return holds;
+    const std::optional<access::SshSignature> parsed = access::ParseSshSignature(signature);
+    return parsed && parsed->key == public_part_ && access::VerifySshSignature(*parsed, text);
   }
 
   std::string public_key() const override {
@@ -132,7 +99,7 @@ class SshKey final : public SigningKey {
   }
 
   Result<std::string> SignRaw(std::string_view text) const {
-    const std::string data = WhatSshSigns(text);
+    const std::string data = access::SshSignedData("sha512", text);
     auto size = static_cast<std::size_t>(std::max(EVP_PKEY_get_size(key_.get()), 0));
     std::string raw(size, '\0');
     const OwnedBySsl<EVP_MD_CTX> context(EVP_MD_CTX_new(), EVP_MD_CTX_free);

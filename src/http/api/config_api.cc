@@ -23,7 +23,7 @@ using Values = std::vector<std::string>;
 // Returns the users and groups in a rule that were deleted, or never existed.
 Values UnknownHolders(const access::AccessTable& access, const git::ConfigEntry& entry) {
   Values unknown;
-  if (entry.name.starts_with(git::kProtectSection)) {
+  if (git::NamesHolders(entry.name)) {
     for (const git::RefProtection::Holder& holder : git::ParseHolders(entry.values)) {
       if (!access.IsThere(holder)) {
         unknown.push_back(holder.name);

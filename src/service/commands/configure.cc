@@ -8,6 +8,7 @@
 
 #include "access/prefix_rules.h"
 #include "base/bytes.h"
+#include "cluster/common/versions.h"
 #include "git/config/config_variables.h"
 #include "git/rules/push_rules.h"
 #include "git/rules/ref_protection.h"
@@ -24,7 +25,7 @@ using Values = std::vector<std::string>;
 // stored rule: a name in it that is no longer there stays as it is, so that a tool can send the same rule again. Blocks.
 Result<Values> StoredValues(cluster::Node& node, const access::Caller& caller,
                             std::string_view variable, const Values& values, const Values& before) {
-  if (!variable.starts_with(git::kProtectSection) || std::ranges::all_of(values, git::IsKeyword)) {
+  if (!git::NamesHolders(variable) || std::ranges::all_of(values, git::IsKeyword)) {
     return values;
   }
   QUORATE_TRY(txn::AwaitSnapshot(
@@ -40,6 +41,27 @@ Result<Values> StoredValues(cluster::Node& node, const access::Caller& caller,
     holders.push_back(QUORATE_TRY(node.access().FindHolders(caller, {name})).front());
   }
   return git::FormatHolders(holders);
+}
+
+// A node of release 0.4.0 would ignore these values, and accept unsigned commits.
+Status CheckVersionKnowsRules(cluster::Node& node, const std::vector<ConfigChange>& changes) {
+  const auto is_new = [](const ConfigChange& change) {
+    return change.name == git::kSignedRule
+               ? std::ranges::contains(change.values, git::kVerifiedLevel)
+               : change.name == git::kSignersRule && !change.values.empty();
+  };
+  if (std::ranges::none_of(changes, is_new)) {
+    return Ok();
+  }
+  QUORATE_TRY(txn::AwaitSnapshot(node.meta()));  // The version may have risen just now.
+  if (node.version().in_use() >= cluster::kVersionOfSigners) {
+    return Ok();
+  }
+  return Error(
+      Code::kConflict,
+      fmt::format("verified signatures need cluster version {}: upgrade all nodes, and run "
+                  "`quorate cluster finalize`",
+                  cluster::kVersionOfSigners));
 }
 
 struct ConfigSize {
@@ -142,6 +164,7 @@ Result<std::vector<NodeId>> ConfigurePrefix(const Services& services, const Requ
       QUORATE_TRY(git::CheckConfigValues(change.name, change.values));
       QUORATE_TRY(git::CheckConfigPatterns(change.name, change.values));
     }
+    QUORATE_TRY(CheckVersionKnowsRules(node, changes));
     return records.Run(stage);
   };
   return ChangeAccess(services, context,
@@ -153,6 +176,7 @@ Result<std::vector<NodeId>> ConfigurePrefix(const Services& services, const Requ
 
 Result<Lsn> Configure(const Services& services, const RequestContext& context,
                       cluster::Repository& repository, const std::vector<ConfigChange>& changes) {
+  QUORATE_TRY(CheckVersionKnowsRules(services.deps.node, changes));
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     const ConfigSize before = QUORATE_TRY(SizeOf(transaction, repository.id()));
     for (const ConfigChange& change : changes) {

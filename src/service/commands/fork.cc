@@ -76,7 +76,8 @@ Status ValidateByPrefixes(const access::AccessTable& table, const std::string& o
   const access::InheritedRules of_origin = table.RulesOf(origin);
   std::erase_if(inherited,
                 [&of_origin](const auto& one) { return std::ranges::count(of_origin, one) > 0; });
-  CommitRules rules(std::move(inherited), fork.objects());
+  CommitRules rules(std::move(inherited), {.table = &table, .is_pusher_among = pusher.is_among},
+                    fork.objects());
   const auto refuse = [&fork](std::string_view what, const std::string& why) {
     return Error(Code::kPermissionDenied, fmt::format("{} refuses {}: {}", fork.name(), what, why));
   };

@@ -38,24 +38,37 @@ git::PushRuleValidator::Objects AllObjectsIn(objects::ObjectStore& store) {
 
 }  // namespace
 
-CommitRules::CommitRules(access::InheritedRules inherited, objects::PackReceiver* pack)
-    : CommitRules(std::move(inherited), NewObjectsIn(pack), pack) {
-}
-
-CommitRules::CommitRules(access::InheritedRules inherited, objects::ObjectStore& store)
-    : CommitRules(std::move(inherited), AllObjectsIn(store), nullptr) {
-}
-
-CommitRules::CommitRules(access::InheritedRules inherited, git::PushRuleValidator::Objects objects,
+CommitRules::CommitRules(access::InheritedRules inherited, Signers signers,
                          objects::PackReceiver* pack)
-    : inherited_(std::move(inherited)), objects_(std::move(objects)), pack_(pack) {
+    : CommitRules(std::move(inherited), std::move(signers), NewObjectsIn(pack), pack) {
+}
+
+CommitRules::CommitRules(access::InheritedRules inherited, Signers signers,
+                         objects::ObjectStore& store)
+    : CommitRules(std::move(inherited), std::move(signers), AllObjectsIn(store), nullptr) {
+}
+
+CommitRules::CommitRules(access::InheritedRules inherited, Signers signers,
+                         git::PushRuleValidator::Objects objects, objects::PackReceiver* pack)
+    : inherited_(std::move(inherited)),
+      signers_(std::move(signers)),
+      objects_(std::move(objects)),
+      pack_(pack) {
   for (const auto& rules : inherited_) {
-    layers_.emplace_back(rules->prefix(), rules->push_rules(), objects_);
+    AddLayer(rules->prefix(), rules->push_rules());
   }
 }
 
+CommitRules::Layer& CommitRules::AddLayer(std::string_view prefix, const git::PushRules& rules) {
+  Layer& layer = layers_.emplace_back(prefix, rules, objects_);
+  layer.validator.CheckSignaturesWith([this, &rules](std::string_view commit) {
+    return FaultOfSignature(signers_, rules.signers, commit);
+  });
+  return layer;
+}
+
 void CommitRules::AddOwn(const git::PushRules& rules, git::PushRuleValidator::FileChecks checks) {
-  layers_.emplace_back("", rules, objects_).validator.CheckFilesWith(std::move(checks));
+  AddLayer("", rules).validator.CheckFilesWith(std::move(checks));
 }
 
 std::string CommitRules::RefusalOfNewRef(std::string_view ref) {

@@ -13,15 +13,16 @@
 #include "base/result.h"
 #include "git/rules/push_rules.h"
 #include "objects/object_store.h"
+#include "service/push/commit_signatures.h"
 
 namespace quorate::service {
 
 class CommitRules {
  public:
   // For the objects of a checked pack, which outlives it. Null: there are no new objects.
-  CommitRules(access::InheritedRules inherited, objects::PackReceiver* pack);
+  CommitRules(access::InheritedRules inherited, Signers signers, objects::PackReceiver* pack);
   // For a history that arrives without a pack. All of its objects count as new. `store` outlives it.
-  CommitRules(access::InheritedRules inherited, objects::ObjectStore& store);
+  CommitRules(access::InheritedRules inherited, Signers signers, objects::ObjectStore& store);
 
   // Adds those of the repository, which outlive it.
   void AddOwn(const git::PushRules& rules, git::PushRuleValidator::FileChecks checks);
@@ -41,11 +42,13 @@ class CommitRules {
     git::PushRuleValidator validator;
   };
 
-  CommitRules(access::InheritedRules inherited, git::PushRuleValidator::Objects objects,
-              objects::PackReceiver* pack);
+  CommitRules(access::InheritedRules inherited, Signers signers,
+              git::PushRuleValidator::Objects objects, objects::PackReceiver* pack);
+  Layer& AddLayer(std::string_view prefix, const git::PushRules& rules);
   Result<bool> Allows(git::PushRuleValidator& validator, const std::vector<git::ObjectId>& tips);
 
   const access::InheritedRules inherited_;
+  const Signers signers_;
   const git::PushRuleValidator::Objects objects_;
   objects::PackReceiver* const pack_;
   std::list<Layer> layers_;

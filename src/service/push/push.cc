@@ -439,7 +439,7 @@ Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
   const bool inherits = pusher.table != nullptr && !request_.skips_rules;
   PushValidator validator(
       *repository_, snapshot, receiver_.get(), request_, pusher.is_among, pusher.lfs,
-      pusher.find_source,
+      pusher.find_source, pusher.table,
       inherits ? pusher.table->RulesOf(repository_->name()) : access::InheritedRules());
   QUORATE_TRY(
       validator.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import, pusher.now));

@@ -31,7 +31,7 @@ Status PushValidator::Run(bool may_move_head, std::chrono::microseconds now) {
   settings_ = SettingsFor(
       QUORATE_TRY(ReadSettings(snapshot_, repository_.id(), OverlayOf(repository_))), request_);
   protections_.emplace(settings_->protections, inherited_);
-  rules_.emplace(inherited_, receiver_);
+  rules_.emplace(inherited_, Signers{.table = table_, .is_pusher_among = is_among_}, receiver_);
   verdicts_.resize(request_.commands.size());
   QUORATE_TRY(ValidateCommits());
   QUORATE_TRY(ValidateAll(/*deletions=*/false));

@@ -50,13 +50,15 @@ class PushValidator {
   PushValidator(cluster::Repository& repository, const txn::Snapshot& snapshot,
                 objects::PackReceiver* receiver, const git::PushRequest& request,
                 const IsAmong& is_among, const LfsRules::Caller& lfs_caller,
-                const FindSource& find_source, access::InheritedRules inherited)
+                const FindSource& find_source, const access::AccessTable* table,
+                access::InheritedRules inherited)
       : repository_(repository),
         snapshot_(snapshot),
         receiver_(receiver),
         request_(request),
         is_among_(is_among),
         find_source_(find_source),
+        table_(table),
         inherited_(std::move(inherited)),
         lfs_(repository, snapshot, lfs_caller) {}
 
@@ -101,6 +103,7 @@ class PushValidator {
   const git::PushRequest& request_;
   const IsAmong& is_among_;
   const FindSource& find_source_;
+  const access::AccessTable* const table_;  // It has the keys of signers. May be null.
   const access::InheritedRules inherited_;
 
   LfsRules lfs_;

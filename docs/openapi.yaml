@@ -50,6 +50,8 @@ tags:
     description: 'A consumer is a named reader that gets every committed change of a repository, in order and at least once. Its position is replicated, and the changes come from the permanent history, so it may be away for any time. Pruning keeps the objects of unacknowledged changes.'
   - name: access
     description: 'These routes need an administrator, with two exceptions. All users may call `whoami` and `session`, and manage their own tokens and keys. The administrators of a scope may list and set its grants.'
+  - name: events
+    description: 'Any user may read the [feed](using/building.md#following-events), within its rights. An answer includes all changes that were acknowledged before the request.'
   - name: hooks
     description: 'The administrators of a scope may add [webhooks](using/webhooks.md) for the hosts in `webhooks.allow`. [Scripts](using/rules.md) can be changed only through the admin socket.'
   - name: mirrors
@@ -806,7 +808,7 @@ paths:
       tags: [repositories]
       summary: List the repositories that the caller may read
       description: 'The list is sorted by name, and omits repositories that are being created or deleted. A node without a replica may list a new one a moment late. A node that is cut off answers 503, because its list may be old.'
-      parameters: [{$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
+      parameters: [{name: prefix, in: query, description: 'List only the names that begin with this text, such as `team/`', schema: {type: string}}, {$ref: '#/components/parameters/pageAfter'}, {$ref: '#/components/parameters/pageLimit'}]
       responses:
         '200':
           description: OK
@@ -817,6 +819,7 @@ paths:
       tags: [repositories]
       summary: Create a repository
       description: 'The repository is usable at once. Its object format is `sha1` by default, unless the first push has `sha256`. A name that is still being deleted gets 409.'
+      parameters: [{$ref: '#/components/parameters/creationId'}]
       requestBody:
         required: true
         content:
@@ -984,7 +987,21 @@ paths:
       tags: [repositories]
       summary: Make a fork
       description: 'If a script refuses the fork, the status is 403 with the reason.'
-      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, reuse_name: {type: boolean, description: 'Take a former or reserved name, like a creation'}}}}}}
+      parameters: [{$ref: '#/components/parameters/creationId'}]
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [name]
+              properties:
+                name: {type: string}
+                reuse_name: {type: boolean, description: 'Take a former or reserved name, like a creation'}
+                rev: {type: string, description: 'The fork gets only its default branch, at this revision, instead of all branches and tags'}
+                history: {type: boolean, description: 'If false, that branch has one new commit, with the files of `rev` or else of HEAD. The rules of the new name''s prefixes check it'}
+                message: {type: string, description: 'Of that commit. Default: `Initial commit`'}
+                author: {$ref: '#/components/schemas/NewPerson'}
       responses:
         '201': {description: Created, content: {application/json: {schema: {type: object, required: [name, from], properties: {name: {type: string}, from: {type: string}, warning: {type: string, description: 'The name exists in another letter case'}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1112,7 +1129,7 @@ paths:
       operationId: restore
       tags: [repositories]
       summary: Create the repository from one in the backup archive
-      description: 'If the job ends with an error, such as the refusal of a bucket, the same request resumes the [restore](runbooks/restoring.md).'
+      description: 'The caller needs `admin` on a prefix that covers both names, and must be an administrator of the server to name an `archive`. If the job ends with an error, such as the refusal of a bucket, the same request resumes the [restore](runbooks/restoring.md).'
       requestBody:
         required: true
         content:
@@ -1207,7 +1224,7 @@ paths:
                   grants: {type: array, description: 'The user''s grants with their full level, except those outside of the token''s scope', items: {type: object, required: [scope, level, through], properties: {scope: {type: string}, level: {type: string}, through: {type: string, description: 'The subject of the grant'}}}}
                   may_create: {type: array, description: 'The scopes in which this credential can create repositories', items: {type: string}}
                   create_on_push: {type: boolean}
-                  token_limits: {type: object, description: 'Present only if the token has any', required: [level, scope], properties: {level: {type: string}, scope: {type: string}}}
+                  token_limits: {type: object, description: 'Present only if the token has any', required: [level, scope, refs], properties: {level: {type: string}, scope: {type: string}, refs: {$ref: '#/components/schemas/RefLimits'}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/session:
     post:
@@ -1359,6 +1376,7 @@ paths:
                 name: {type: string}
                 level: {$ref: '#/components/schemas/Level'}
                 scope: {$ref: '#/components/schemas/Scope'}
+                refs: {type: array, items: {type: string}, description: 'The token writes only the references that match one of these [patterns](using/building.md#a-token-for-each-job). It then has the level `write`'}
                 expires_unix: {type: integer}
       responses:
         '201':
@@ -1416,6 +1434,63 @@ paths:
           description: OK
           content:
             application/json: {schema: {type: object, required: [removed, nodes_not_told], properties: {removed: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/signing-keys:
+    get:
+      operationId: listSigningKeys
+      tags: [access]
+      summary: List the keys with which backends sign tokens
+      responses:
+        '200':
+          description: OK
+          content: {application/json: {schema: {type: object, required: [signing_keys], properties: {signing_keys: {type: array, items: {$ref: '#/components/schemas/SigningKey'}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    post:
+      operationId: addSigningKey
+      tags: [access]
+      summary: Let a key sign tokens for a robot
+      description: '[Building on Quorate](using/building.md#a-token-for-each-job) describes the tokens.'
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [name, robot, key], properties: {name: {type: string, description: 'The `kid` of its tokens'}, robot: {type: string}, key: {type: string, description: 'A public key in PEM: RSA of 2048 bits or more, or EC with P-256'}}}}}
+      responses:
+        '201': {description: Created, content: {application/json: {schema: {$ref: '#/components/schemas/SigningKey'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/signing-keys/{key}:
+    parameters: [{$ref: '#/components/parameters/key'}]
+    delete:
+      operationId: removeSigningKey
+      tags: [access]
+      summary: Remove a signing key, and so revoke its tokens
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json: {schema: {type: object, required: [removed, nodes_not_told], properties: {removed: {type: string}, nodes_not_told: {$ref: '#/components/schemas/NodesNotTold'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/events:
+    get:
+      operationId: listEvents
+      tags: [events]
+      summary: Read the feed of events
+      description: 'The status is 409 if events after `after` are no longer kept, which names that field, or if the cluster version is below 7.'
+      parameters:
+        - {name: after, in: query, description: 'The `next` of the previous answer, the position of an event, or `now`. Default: the beginning', schema: {type: string}}
+        - {name: scope, in: query, description: 'A repository or a prefix. Default: `*`, which includes the events without a scope', schema: {type: string}}
+        - {name: limit, in: query, description: 'Default: 100', schema: {type: integer, minimum: 1, maximum: 1000}}
+        - {name: wait, in: query, description: 'The seconds to wait for an event, if there is none', schema: {type: integer, minimum: 0, maximum: 60}}
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [events, next, more]
+                properties:
+                  events: {type: array, items: {$ref: '#/components/schemas/FeedEvent'}}
+                  next: {type: string, description: 'It also passes the events that the caller may not see'}
+                  more: {type: boolean, description: 'Further events follow, even if this page is empty'}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/groups:
     get:
@@ -1522,6 +1597,7 @@ paths:
                 secret: {type: string}
                 authorization: {type: string, description: 'The value of the Authorization header, such as "Bearer TOKEN". Empty: none'}
                 on_refusal: {$ref: '#/components/schemas/OnRefusal'}
+                feed: {type: boolean, description: 'The webhook also gets the [feed of events](using/building.md#following-events), from when this is set'}
       responses:
         '201': {description: Created, content: {application/json: {schema: {type: object, required: [name], properties: {name: {type: string}, warning: {type: string, description: 'The scope matches nothing so far or is a former name, or the host is not allowed yet'}}}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -1543,6 +1619,7 @@ paths:
                 secret: {type: string, nullable: true, description: 'Null removes it'}
                 authorization: {type: string, nullable: true, description: 'Null removes it'}
                 on_refusal: {$ref: '#/components/schemas/OnRefusal'}
+                feed: {type: boolean, description: 'The webhook also gets the [feed of events](using/building.md#following-events), from when this is set'}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/Webhook'}}}}
         default: {$ref: '#/components/responses/Error'}
@@ -2089,6 +2166,7 @@ components:
     id: {name: id, in: path, required: true, schema: {$ref: '#/components/schemas/TransactionId'}}
     event: {name: event, in: path, required: true, schema: {$ref: '#/components/schemas/HookEvent'}}
     node: {name: node, in: path, required: true, schema: {type: integer}}
+    creationId: {name: Quorate-Transaction, in: header, description: 'If an earlier request with this id has created the repository of that name, the answer is 201 again, or 503 while that request is unfinished. It needs cluster version 7', schema: {$ref: '#/components/schemas/TransactionId'}}
     pageAfter: {name: after, in: query, description: 'Ask for a page: 0, or the `next` of the previous page. Pages are in the order of partitions. A repository that exists throughout appears exactly once, even if it is renamed', schema: {type: integer, minimum: 0}}
     pageLimit: {name: limit, in: query, description: 'The greatest length of a page, which may be shorter or empty. Without `after`, it asks for the first page. Default: 1000', schema: {type: integer, minimum: 1, maximum: 10000}}
     rev: {name: rev, in: query, description: 'A branch, a tag, the id of a commit, or a form of gitrevisions(7) without a colon, such as `main~2`. The status is 404 if it names no commit. An abbreviated id must name a commit that a visible reference reaches, and so must a full id if `uploadpack.allowAnySHA1InWant` is false. `main^{/PATTERN}` takes the patterns of rules, with their limits, and searches the first 64 KiB of each message', schema: {type: string, default: HEAD}}
@@ -2163,15 +2241,16 @@ components:
     TransactionId: {type: string, pattern: '^[0-9a-fA-F]{32}$', description: '32 hexadecimal digits that the client never uses for anything else'}
     ObjectFormat: {type: string, enum: [sha1, sha256]}
     RefValue: {type: string, nullable: true, description: 'An object id, or "ref: NAME". Null if the reference does not exist'}
-    Repository: {type: object, required: [name, partition, object_format], properties: {name: {type: string}, warning: {type: string, description: 'The new name exists in another letter case'}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
+    Repository: {type: object, required: [name, partition, object_format, created_unix], properties: {name: {type: string}, created_unix: {type: integer, nullable: true, description: 'Null for a repository from before cluster version 7'}, warning: {type: string, description: 'The new name exists in another letter case'}, partition: {type: integer}, object_format: {$ref: '#/components/schemas/ObjectFormat'}}}
     RepositoryDetails:
       type: object
       description: '`head` may name a branch that does not exist yet'
-      required: [name, partition, object_format, head, ref_version, applied, description, may_configure, storage]
+      required: [name, partition, object_format, created_unix, head, ref_version, applied, description, may_configure, storage]
       properties:
         name: {type: string}
         partition: {type: integer}
         object_format: {$ref: '#/components/schemas/ObjectFormat'}
+        created_unix: {type: integer, nullable: true, description: 'Null for a repository from before cluster version 7'}
         head: {$ref: '#/components/schemas/RefValue'}
         ref_version: {type: integer, description: 'The LSN of the last change of references, HEAD or configuration'}
         applied: {type: integer, description: 'The LSN of the snapshot'}
@@ -2592,8 +2671,9 @@ components:
         suspended: {type: boolean}
     Token:
       type: object
-      required: [name, level, scope, created_unix, expires_unix, last_used_unix, suspended]
+      required: [name, level, scope, refs, created_unix, expires_unix, last_used_unix, suspended]
       properties:
+        refs: {$ref: '#/components/schemas/RefLimits'}
         name: {type: string}
         level: {$ref: '#/components/schemas/Level'}
         scope: {$ref: '#/components/schemas/Scope'}
@@ -2601,6 +2681,28 @@ components:
         expires_unix: {type: integer, nullable: true}
         last_used_unix: {type: integer, nullable: true, description: 'Rounded down to a day'}
         suspended: {type: boolean}
+    RefLimits: {type: array, nullable: true, items: {type: string}, description: 'The patterns of the references that the token may write. Null: all'}
+    SigningKey:
+      type: object
+      required: [name, robot, fingerprint, created_unix]
+      properties: {name: {type: string}, robot: {type: string}, fingerprint: {type: string, description: 'The JWK thumbprint with SHA-256 (RFC 7638)'}, created_unix: {type: integer}}
+    FeedEvent:
+      type: object
+      required: [position, type, time_unix_micros, outcome, actor, credential, request_id, scope, name, user, source, partition, details]
+      properties:
+        position: {type: string, description: 'Later events have greater positions, compared as text'}
+        type: {type: string, description: 'One of the [types](reference/feed_events.md), such as `token.created`'}
+        time_unix_micros: {type: integer, description: 'By the clock of the node that recorded it'}
+        outcome: {type: string, enum: [committed, unknown]}
+        actor: {type: string, description: 'A user, an account on the admin socket, an address, or `quorate`'}
+        credential: {type: string, nullable: true, description: 'The name of the token, key or job'}
+        request_id: {type: string, nullable: true}
+        scope: {type: string, nullable: true, description: 'The repository or prefix'}
+        name: {type: string, nullable: true, description: 'The name of the changed object, unless that is a repository'}
+        user: {type: string, nullable: true, description: 'The owner of a credential, or the member of a group'}
+        source: {type: string, nullable: true}
+        partition: {type: integer, nullable: true}
+        details: {type: object, additionalProperties: {}}
     Grant:
       type: object
       required: [subject, level, scope]
@@ -2610,13 +2712,15 @@ components:
     Webhook:
       description: The members from delivered on appear only with the parameter repository
       type: object
-      required: [name, url, scope, signed, has_authorization, on_refusal, created_unix, owner, deleted_owner]
+      required: [name, url, scope, signed, has_authorization, on_refusal, feed, created_unix, owner, deleted_owner]
       properties:
         name: {type: string}
         url: {type: string, description: 'It has `…@` in place of a user and password, and `?…` in place of a query. With the parameter `repository`, it is empty unless the caller administers the scope'}
         scope: {$ref: '#/components/schemas/Scope'}
         signed: {type: boolean, description: 'The webhook has a secret'}
         has_authorization: {type: boolean}
+        feed: {type: boolean}
+        feed_delivery: {type: object, description: 'In the list of all webhooks, for one that gets the feed', required: [delivered, attempts, next_unix, reason], properties: {delivered: {type: string, description: 'A position'}, attempts: {type: integer}, next_unix: {type: integer, nullable: true}, reason: {type: string, nullable: true}}}
         warning: {type: string, description: Only in the answer to a change}
         on_refusal: {$ref: '#/components/schemas/OnRefusal'}
         created_unix: {type: integer}

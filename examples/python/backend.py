@@ -46,7 +46,7 @@ def call[T](request: Request[T], token: str = TOKEN) -> T:
     raise TimeoutError("no node has served the request")
 
 
-def write[T](request: Request[T], token: str) -> T:
+def write[T](request: Request[T], token: str = TOKEN) -> T:
     """All attempts have the same transaction id, so the write lands once."""
     return call(partial(request, quorate_transaction=secrets.token_hex(16)), token)
 
@@ -63,12 +63,12 @@ def ensure[T](request: Request[T], code_if_done: str = "already_exists") -> None
 def mint_token(repository: str) -> str:
     """Each attempt takes a new name. A token whose answer was lost expires unused."""
     user = call(show_caller.sync_detailed).user or sys.exit("the server has no users")
-    body = partial(models.CreateTokenBody, scope=repository, level=models.Level.WRITE, expires_unix=int(time.time()) + 600)
+    body = partial(models.CreateTokenBody, scope=repository, level=models.Level.WRITE, refs=["refs/heads/agent"], expires_unix=int(time.time()) + 600)
     return call(lambda client: create_token.sync_detailed(user, client=client, body=body(f"agent-{secrets.token_hex(8)}"))).token
 
 
 template, name = sys.argv[1], f"apps/{secrets.token_hex(8)}"
-ensure(partial(fork.sync_detailed, template, body=models.ForkBody(name)))
+write(partial(fork.sync_detailed, template, body=models.ForkBody(name, history=False)))
 ensure(partial(create_consumer.sync_detailed, name, body=models.CreateConsumerBody("indexer")))
 agent = mint_token(name)
 print(f"forked {template} to {name}", flush=True)
@@ -77,7 +77,7 @@ for step in range(1, 11):
     files = [models.FileAction(path="notes.md", content=f"Step {step}\n")]
     commit = models.NewCommit(branch="agent", start="main", message=f"Take step {step}", files=files)
     print("committed", write(partial(commit_files.sync_detailed, name, body=commit), agent).commit, flush=True)
-print("merged", write(partial(merge.sync_detailed, name, body=models.NewMerge(branch="main", source="agent")), agent).commit)
+print("merged", write(partial(merge.sync_detailed, name, body=models.NewMerge(branch="main", source="agent"))).commit)
 
 changes = call(partial(show_changes.sync_detailed, name, consumer="indexer")).changes
 call(partial(acknowledge.sync_detailed, name, "indexer", body=models.AcknowledgeBody(changes[-1].lsn)))

@@ -40,7 +40,7 @@ async function ensure<T>(send: Send<T>, codeIfDone = "already_exists"): Promise<
 async function mintToken(scope: string): Promise<string> {
   const { user } = await call((api) => api.GET("/api/v1/whoami"));
   if (user === null) throw new Error("the server has no users");
-  const limits = { scope, level: "write", expires_unix: Math.floor(Date.now() / 1000) + 600 } as const;
+  const limits = { scope, level: "write" as const, refs: ["refs/heads/agent"], expires_unix: Math.floor(Date.now() / 1000) + 600 };
   const { token } = await call((api) =>
     api.POST("/api/v1/users/{user}/tokens", { params: { path: { user } }, body: { name: `agent-${randomId()}`, ...limits } }),
   );
@@ -50,20 +50,21 @@ async function mintToken(scope: string): Promise<string> {
 const template = process.argv[2]!;
 const name = `apps/${randomId()}`;
 const path = { repository: name };
-await ensure((api) => api.POST(`${REPOSITORY}/fork`, { params: { path: { repository: template } }, body: { name } }));
+// All attempts of a write have the same transaction id, so it lands once.
+const newWrite = (repository = name) => ({ path: { repository }, header: { "Quorate-Transaction": randomId() } });
+const fork = { params: newWrite(template), body: { name, history: false } };
+await call((api) => api.POST(`${REPOSITORY}/fork`, fork));
 await ensure((api) => api.POST(`${REPOSITORY}/consumers`, { params: { path }, body: { name: "indexer" } }));
 const agent = await mintToken(name);
 console.log(`forked ${template} to ${name}`);
 
-// All attempts of a write have the same transaction id, so it lands once.
-const newWrite = () => ({ path, header: { "Quorate-Transaction": randomId() } });
 for (let step = 1; step <= 10; step++) {
   const files = [{ path: "notes.md", content: `Step ${step}\n` }];
   const commit = { params: newWrite(), body: { branch: "agent", start: "main", message: `Take step ${step}`, files } };
   console.log("committed", (await call((api) => api.POST(`${REPOSITORY}/commits`, commit), agent)).commit);
 }
 const merge = { params: newWrite(), body: { branch: "main", source: "agent" } };
-console.log("merged", (await call((api) => api.POST(`${REPOSITORY}/merges`, merge), agent)).commit);
+console.log("merged", (await call((api) => api.POST(`${REPOSITORY}/merges`, merge))).commit);
 
 const consumer = "indexer";
 const { changes } = await call((api) => api.GET(`${REPOSITORY}/changes`, { params: { path, query: { consumer } } }));

@@ -15,6 +15,7 @@
 #include "access/way_in.h"
 #include "base/bytes.h"
 #include "base/digest.h"
+#include "base/field_error.h"
 #include "git/rules/ref_protection.h"
 #include "txn/blocking.h"
 #include "txn/run_transaction.h"
@@ -22,9 +23,9 @@
 namespace quorate::access {
 namespace {
 
-constexpr std::size_t kStoredTokensMax = 2 * kTokensMax;  // With expired ones.
-constexpr std::size_t kSshKeysMax = 1000;                 // Of one user.
-constexpr std::size_t kWebhookTextBytesMax = 8192;        // Of the URL, and of each secret.
+constexpr std::size_t kSigningKeysMax = 10'000;
+constexpr std::size_t kSshKeysMax = 1000;           // Of one user.
+constexpr std::size_t kWebhookTextBytesMax = 8192;  // Of the URL, and of each secret.
 constexpr std::int64_t kDaySeconds = 86'400;
 
 Key UserKey(std::string_view name) {
@@ -80,7 +81,7 @@ Result<std::vector<std::string>> FindKeys(txn::Transaction& transaction, const s
   return keys;
 }
 
-// Returns the tokens or the SSH keys of a user, each with the key of its record.
+// Returns the SSH keys or the signing keys of a user, each with the key of its record.
 template <class Record>
 Result<std::vector<std::pair<std::string, Record>>> FindCredentials(
     txn::Transaction& transaction, Key::Kind kind, Result<Record> (*decode)(std::string_view),
@@ -96,26 +97,12 @@ Result<std::vector<std::pair<std::string, Record>>> FindCredentials(
   return records;
 }
 
-auto FindTokens(txn::Transaction& transaction, std::string_view user) {
-  return FindCredentials(transaction, Key::Kind::kToken, DecodeToken, user);
+auto FindSigningKeys(txn::Transaction& transaction, std::string_view user) {
+  return FindCredentials(transaction, Key::Kind::kSigningKey, DecodeSigningKey, user);
 }
 
 auto FindSshKeys(txn::Transaction& transaction, std::string_view user) {
   return FindCredentials(transaction, Key::Kind::kSshKey, DecodeSshKey, user);
-}
-
-// Removes the tokens that expired first, until one more fits. No more than kTokensMax were valid before the clock went
-// wrong, so a clock that is ahead selects the same tokens as a right one.
-Status MakeRoom(txn::Transaction& transaction, std::int64_t now,
-                std::vector<std::pair<std::string, Token>>& tokens) {
-  std::ranges::sort(tokens, std::greater(), [now](const auto& one) {
-    return HasExpired(one.second, now) ? one.second.expires_unix : kExpiryMax;
-  });
-  for (; tokens.size() >= kStoredTokensMax && HasExpired(tokens.back().second, now);
-       tokens.pop_back()) {
-    QUORATE_TRY(Remove(transaction, tokens.back().first));
-  }
-  return Ok();
 }
 
 // Without one, nobody could create another.
@@ -212,11 +199,12 @@ Status CheckNameIsFree(txn::Transaction& transaction, const std::string& name) {
 
 // The table decides, and the transaction reads the records behind that decision. If one of them
 // changes before the commit, the caller is checked again.
-void AccessChanges::OnBehalfOf(const AccessTable& table, const Caller& caller,
+void AccessChanges::OnBehalfOf(const Caller& caller, Author author,
                                std::function<Status()> is_allowed) {
+  author_ = std::move(author);
   caller_expires_ = caller.expires_unix;
   may_lock_out_ = caller.on_socket;
-  check_caller_ = [&meta = meta_, &table, &caller,
+  check_caller_ = [&meta = meta_, &table = table_, &caller,
                    is_allowed = std::move(is_allowed)](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(txn::AwaitSnapshot(meta));  // The table has all that the transaction sees.
     for (const std::string& prefix : table.RecordsOf(caller)) {
@@ -231,7 +219,12 @@ void AccessChanges::OnBehalfOf(const AccessTable& table, const Caller& caller,
 Status AccessChanges::Run(const Stage& stage) {
   const auto check_and_stage = [&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(check_caller_ ? check_caller_(transaction) : Ok());
-    return stage(transaction);
+    QUORATE_TRY(stage(transaction));
+    for (Event& event : DescribeChanges(transaction.StagedKeys(), Now())) {
+      event.author = author_;
+      QUORATE_TRY(stage_event_(transaction, std::move(event)));
+    }
+    return Ok();
   };
   return txn::StatusOf(txn::RunTransaction(
       meta_, {.actor = by_, .isolation = txn::Isolation::kSerializable}, check_and_stage));
@@ -240,7 +233,7 @@ Status AccessChanges::Run(const Stage& stage) {
 Status AccessChanges::RunSetting(std::string_view scope, const Stage& stage) {
   return Run([&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(stage(transaction));
-    return table_ == nullptr ? Ok() : StagePreparation(transaction, meta_, *table_, scope);
+    return StagePreparation(transaction, meta_, table_, scope);
   });
 }
 
@@ -273,22 +266,28 @@ Status AccessChanges::CheckWayInRemains(txn::Transaction& transaction, std::stri
           before.Best() == WayIn::Kind::kLasting ? " that does not expire" : ""));
 }
 
+// Afterwards the table may answer for the transaction, which conflicts with any newer change of a token.
+Status AccessChanges::DeclareTokensRead(txn::Transaction& transaction) const {
+  if (!check_caller_) {  // Otherwise that has waited.
+    QUORATE_TRY(txn::AwaitSnapshot(meta_));
+  }
+  return transaction.DeclareKeyPrefixRead(KeyPrefix(Key::Kind::kToken));
+}
+
 Status AccessChanges::StageToken(txn::Transaction& transaction, const Token& record,
                                  std::string_view token) const {
-  auto others = QUORATE_TRY(FindTokens(transaction, record.user));
-  QUORATE_TRY(MakeRoom(transaction, Now(), others));
-  const auto is_valid = [now = Now()](const auto& one) { return !HasExpired(one.second, now); };
-  const auto valid = static_cast<std::size_t>(std::ranges::count_if(others, is_valid));
-  if (valid >= kTokensMax) {
+  QUORATE_TRY(DeclareTokensRead(transaction));
+  TokenRoom room = table_.FindRoomForToken(record.user);
+  if (room.is_full) {
     return Error(Code::kResourceExhausted,
-                 fmt::format("{} has {} tokens. Revoke some", record.user, valid));
+                 fmt::format("{} has {} tokens. Revoke some", record.user, kTokensMax));
   }
-  for (const auto& [key, other] : others) {
-    if (other.name == record.name) {
-      return Error(Code::kAlreadyExists,
-                   fmt::format("{} has a token {} already", record.user, record.name));
-    }
+  if (const std::string same = table_.FindKeyOfToken(record.user, record.name);
+      !same.empty() && !std::ranges::contains(room.displaced, same)) {
+    return Error(Code::kAlreadyExists,
+                 fmt::format("{} has a token {} already", record.user, record.name));
   }
+  QUORATE_TRY(RemoveAll(transaction, std::move(room.displaced)));
   return Put(transaction, KeyOfToken(token), Encode(record));
 }
 
@@ -365,7 +364,9 @@ Status AccessChanges::DeleteUser(std::string_view user) {
     QUORATE_TRY(FindUser(transaction, name));
     QUORATE_TRY(CheckOtherAdministrator(transaction, name));
     QUORATE_TRY(CheckWayInRemains(transaction, UserKey(name).Encode(), name));
-    for (const auto& [key, token] : QUORATE_TRY(FindTokens(transaction, name))) {
+    QUORATE_TRY(DeclareTokensRead(transaction));
+    QUORATE_TRY(RemoveAll(transaction, table_.KeysOfTokens(name)));
+    for (const auto& [key, signing_key] : QUORATE_TRY(FindSigningKeys(transaction, name))) {
       QUORATE_TRY(Remove(transaction, key));
     }
     for (const auto& [key, ssh_key] : QUORATE_TRY(FindSshKeys(transaction, name))) {
@@ -448,7 +449,8 @@ Result<std::string> AccessChanges::CreateToken(const NewToken& token) {
                      .level_max = token.level_max,
                      .scope = QUORATE_TRY(ParseScope(token.scope)),
                      .created_unix = Now(),
-                     .expires_unix = ExpiryOf(token.expires_unix)};
+                     .expires_unix = ExpiryOf(token.expires_unix),
+                     .refs = token.refs};
   if (token.expires_unix < 0 || token.expires_unix > kExpiryMax) {
     return Error(
         Code::kInvalidArgument,
@@ -469,16 +471,16 @@ Status AccessChanges::RevokeToken(std::string_view user, std::string_view name) 
   const std::string owner = QUORATE_TRY(ParseName(user));
   const std::string wanted = QUORATE_TRY(ParseName(name));
   return Run([&](txn::Transaction& transaction) -> Status {
-    for (const auto& [key, token] : QUORATE_TRY(FindTokens(transaction, owner))) {
-      if (token.name == wanted) {
-        // Other revocations need not conflict with every change of a user.
-        if (QUORATE_TRY(FindUser(transaction, owner)).administrator) {
-          QUORATE_TRY(CheckWayInRemains(transaction, key, "the token " + wanted));
-        }
-        return Remove(transaction, key);
-      }
+    QUORATE_TRY(DeclareTokensRead(transaction));
+    const std::string key = table_.FindKeyOfToken(owner, wanted);
+    if (key.empty()) {
+      return Missing("token", fmt::format("{} of {}", wanted, owner));
     }
-    return Missing("token", fmt::format("{} of {}", wanted, owner));
+    // Other revocations need not conflict with every change of a user.
+    if (QUORATE_TRY(FindUser(transaction, owner)).administrator) {
+      QUORATE_TRY(CheckWayInRemains(transaction, key, "the token " + wanted));
+    }
+    return Remove(transaction, key);
   });
 }
 
@@ -544,6 +546,30 @@ Status AccessChanges::RemoveKey(std::string_view user, std::string_view name) {
     }
     return Missing("key", fmt::format("{} of {}", wanted, owner));
   });
+}
+
+Status AccessChanges::AddSigningKey(std::string_view name, const SigningKey& key) {
+  const Key place{.kind = Key::Kind::kSigningKey, .first = QUORATE_TRY(ParseName(name))};
+  return Run([&](txn::Transaction& transaction) -> Status {
+    if (!QUORATE_TRY(AboutField("robot", FindUser(transaction, key.user), Code::kNotFound)).robot) {
+      return FieldError("robot", fmt::format("{} is not a robot", key.user));
+    }
+    if (QUORATE_TRY(Has(transaction, place))) {
+      return FieldError("name", fmt::format("there is a signing key {} already", place.first),
+                        Code::kAlreadyExists);
+    }
+    if (QUORATE_TRY(FindKeys(transaction, KeyPrefix(place.kind))).size() >= kSigningKeysMax) {
+      return Error(
+          Code::kResourceExhausted,
+          fmt::format("the server has {} signing keys, which is the limit", kSigningKeysMax));
+    }
+    return Put(transaction, place, Encode(key));
+  });
+}
+
+Status AccessChanges::RemoveSigningKey(std::string_view name) {
+  const Key key{.kind = Key::Kind::kSigningKey, .first = QUORATE_TRY(ParseName(name))};
+  return Run(Removal(key, Missing("signing key", key.first)));
 }
 
 // The epoch exceeds that of every hook in the snapshot, so no entry that precedes this transaction has it.

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "access/access_table.h"
+#include "access/events.h"
 #include "access/names.h"
 #include "access/records.h"
 #include "base/result.h"
@@ -29,7 +30,6 @@ inline constexpr std::array<std::string_view, 3> kScriptEvents = {"pre-receive",
                                                                   "post-receive"};
 inline constexpr std::size_t kScriptBytesMax = 1 << 20;
 
-inline constexpr std::size_t kTokensMax = 1000;  // Of one user. Expired ones do not count.
 inline constexpr std::int64_t kExpiryMax = 253'402'300'799;  // The end of the year 9999.
 
 // The key of the meta partition whose value signs short-lived credentials. It is not archived.
@@ -41,6 +41,8 @@ struct NewToken {
   Level level_max = Level::kAdmin;
   std::string scope{kEverything};
   std::int64_t expires_unix = 0;  // 0: never.
+  // REQUIRES: CheckRefLimits() and the cluster version allow them.
+  std::vector<std::string> refs{};
 };
 
 // kAlreadyExists: a user or a group has this name, or it is reserved.
@@ -55,17 +57,23 @@ enum class HookStart : std::uint8_t {
 
 class AccessChanges {
  public:
-  // `by` is the actor of the transactions. All references outlive it. `table` follows `meta`. Without it, a setting
-  // that precedes its repository reserves the name (reserved_names.h).
+  using StageEvent = std::function<Status(txn::Transaction&, Event)>;
+
+  // `by` is the actor of the transactions. All references outlive it. `table` follows `meta`.
+  // `stage_event` gets the events of each change, within its transaction.
   AccessChanges(txn::TransactionManager& meta, env::Random& random, const env::WallClock& clock,
-                std::string by, const AccessTable* table = nullptr)
-      : meta_(meta), random_(random), clock_(clock), by_(std::move(by)), table_(table) {}
+                const AccessTable& table, std::string by, StageEvent stage_event)
+      : meta_(meta),
+        random_(random),
+        clock_(clock),
+        table_(table),
+        by_(std::move(by)),
+        stage_event_(std::move(stage_event)) {}
 
   // From now on a change commits only if, at that moment, the caller's credential is valid and
-  // `is_allowed` returns Ok. Otherwise it fails with kUnauthenticated or with that error. `table`
-  // follows `meta`, and `is_allowed` asks it. `table` and `caller` outlive this object.
-  void OnBehalfOf(const AccessTable& table, const Caller& caller,
-                  std::function<Status()> is_allowed);
+  // `is_allowed` returns Ok. Otherwise it fails with kUnauthenticated or with that error. `is_allowed` asks
+  // the table. `caller` outlives this object. The events name `author`.
+  void OnBehalfOf(const Caller& caller, Author author, std::function<Status()> is_allowed);
 
   // `choose` is called for each new webhook or script. Without it they start by time.
   void StartHooksBy(std::function<HookStart()> choose) { choose_hook_start_ = std::move(choose); }
@@ -83,7 +91,7 @@ class AccessChanges {
   Status SetAdministrator(std::string_view user, bool administrator);
   // Ends a suspension. Ok, too, if there is none.
   Status ResumeUser(std::string_view user);
-  // With its tokens, keys, grants and memberships. Its webhooks and push mirrors pause (ownership.h).
+  // With its tokens, SSH and signing keys, grants and memberships. Its webhooks and push mirrors pause (ownership.h).
   Status DeleteUser(std::string_view user);
 
   Status CreateGroup(std::string_view group);
@@ -113,6 +121,10 @@ class AccessChanges {
                 std::int64_t expires_unix = 0);
   Status RemoveKey(std::string_view user, std::string_view name);
 
+  // The user of the key must be a robot. REQUIRES: the cluster version allows signing keys.
+  Status AddSigningKey(std::string_view name, const SigningKey& key);
+  Status RemoveSigningKey(std::string_view name);
+
   Status AddWebhook(std::string_view name, const Webhook& webhook);
   // kConflict: the stored one is no longer `former`.
   Status ReplaceWebhook(std::string_view name, const Webhook& former, const Webhook& changed);
@@ -138,6 +150,7 @@ class AccessChanges {
   Status NoteUses(const std::vector<std::string>& keys);
 
  private:
+  Status DeclareTokensRead(txn::Transaction& transaction) const;
   Status StageToken(txn::Transaction& transaction, const Token& record,
                     std::string_view token) const;
   // `lost` is the key of a user or a token that the change takes from the administrators, and `what` names it.
@@ -152,8 +165,10 @@ class AccessChanges {
   txn::TransactionManager& meta_;
   env::Random& random_;
   const env::WallClock& clock_;
+  const AccessTable& table_;
   const std::string by_;
-  const AccessTable* const table_;
+  const StageEvent stage_event_;
+  Author author_{.actor = by_};
   std::int64_t caller_expires_ = 0;  // 0: never.
   bool may_lock_out_ = true;         // The administrator's socket stays a way in.
   Stage check_caller_;               // Null: the server itself makes the changes.

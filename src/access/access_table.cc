@@ -46,7 +46,7 @@ Status AccessTable::Load(const txn::TransactionManager& meta) {
        {Key::Kind::kUser, Key::Kind::kGroup, Key::Kind::kMember, Key::Kind::kGrant,
         Key::Kind::kToken, Key::Kind::kSshKey, Key::Kind::kWebhook, Key::Kind::kScript,
         Key::Kind::kStorage, Key::Kind::kFormerName, Key::Kind::kQuota, Key::Kind::kMirrors,
-        Key::Kind::kSession, Key::Kind::kRules, Key::Kind::kPreparedName}) {
+        Key::Kind::kSession, Key::Kind::kRules, Key::Kind::kPreparedName, Key::Kind::kSigningKey}) {
     QUORATE_TRY(snapshot.ForEachKey(KeyPrefix(kind),
                                     [&](std::string_view key, std::string_view value)
                                         QUORATE_REQUIRES(mutex_) {
@@ -134,8 +134,10 @@ void AccessTable::SetRecord(const Key& parsed, const std::string& key,
       break;
     }
     case Key::Kind::kToken:
-      ReplaceRecord(tokens_, key, value, DecodeToken);
-      expiry_days_.erase(key);
+      SetToken(key, value);
+      break;
+    case Key::Kind::kSigningKey:
+      ReplaceRecord(signing_keys_, parsed.first, value, DecodeSigningKey);
       break;
     case Key::Kind::kSshKey:
       ReplaceRecord(ssh_keys_, key, value, DecodeSshKey);
@@ -185,6 +187,16 @@ void AccessTable::SetRecord(const Key& parsed, const std::string& key,
       name_settings_.SetPrepared(parsed.first, value.has_value());
       break;
   }
+}
+
+void AccessTable::SetToken(const std::string& key, const std::optional<std::string>& value) {
+  if (const auto former = tokens_.find(key); former != tokens_.end()) {
+    token_index_.Remove(former->first, former->second);
+  }
+  if (const Token* const token = ReplaceRecord(tokens_, key, value, DecodeToken)) {
+    token_index_.Add(tokens_.find(key)->first, *token);
+  }
+  expiry_days_.erase(key);
 }
 
 AccessTable::QuotasByScope AccessTable::Quotas() const {
@@ -355,13 +367,37 @@ std::vector<Token> AccessTable::Tokens() const {
 std::vector<Token> AccessTable::TokensOf(std::string_view user) const {
   std::vector<Token> list;
   const MutexLock lock(mutex_);
-  for (const auto& [key, token] : tokens_) {
-    if (token.user == user) {
-      list.push_back(token);
-    }
+  for (const std::string& key : token_index_.KeysOf(user)) {
+    list.push_back(tokens_.at(key));
   }
-  std::ranges::sort(list, {}, &Token::name);
   return list;
+}
+
+std::vector<std::string> AccessTable::KeysOfTokens(std::string_view user) const {
+  const MutexLock lock(mutex_);
+  return token_index_.KeysOf(user);
+}
+
+std::string AccessTable::FindKeyOfToken(std::string_view user, std::string_view name) const {
+  const MutexLock lock(mutex_);
+  return token_index_.KeyOf(user, name);
+}
+
+TokenRoom AccessTable::FindRoomForToken(std::string_view user) const {
+  const std::int64_t now = Now();
+  const MutexLock lock(mutex_);
+  return token_index_.FindRoom(user, now);
+}
+
+std::map<std::string, SigningKey> AccessTable::SigningKeys() const {
+  const MutexLock lock(mutex_);
+  return signing_keys_;
+}
+
+std::optional<SigningKey> AccessTable::FindSigningKey(const std::string& name) const {
+  const MutexLock lock(mutex_);
+  const auto found = signing_keys_.find(name);
+  return found == signing_keys_.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::vector<AccessTable::ScriptEntry> AccessTable::Scripts() const {

@@ -24,6 +24,7 @@
 #include "access/names.h"
 #include "access/records.h"
 #include "access/reserved_names.h"
+#include "access/token_index.h"
 #include "base/ids.h"
 #include "base/mutex.h"
 #include "base/result.h"
@@ -53,12 +54,15 @@ struct Caller {
   // What the credential allows at most, and where.
   Level level_max = Level::kAdmin;
   std::string scope{kEverything};
+  std::vector<std::string> refs{};  // See ref_limits.h.
   // A job of another system, which has shown a token of that system. It administers no users, and makes no tokens, which
   // would outlive it.
   bool is_job = false;
+  bool is_self_signed = false;  // The job has shown a token of a SigningKey.
   // May do everything without being a user: there are no users yet.
   bool unrestricted = false;
   std::int64_t expires_unix = 0;  // Of the token or key; 0: never.
+  std::int64_t created_unix = 0;  // Of the token or key; 0: unknown.
   bool over_ssh = false;
   // Has connected to the administrator's socket, and so has an account on this machine.
   bool on_socket = false;
@@ -145,6 +149,7 @@ class AccessTable {
   // For the settings of a name or a prefix, whichever repository that leads to.
   Level LevelOnScope(const Caller& caller, std::string_view scope) const;
   // Whether the caller may create this repository: a grant for a prefix of its name allows to write.
+  // A token that is limited to some references creates none.
   bool MayCreate(const Caller& caller, std::string_view repository) const;
   // Whether the caller is one of these users, or belongs to one of these groups.
   bool IsAmong(const Caller& caller, const git::RefProtection::Holders& holders) const;
@@ -184,6 +189,12 @@ class AccessTable {
   Status CheckWebhookLimit() const;
   std::vector<Token> Tokens() const;  // In no particular order.
   std::vector<Token> TokensOf(std::string_view user) const;
+  // As in TokenIndex.
+  std::vector<std::string> KeysOfTokens(std::string_view user) const;
+  std::string FindKeyOfToken(std::string_view user, std::string_view name) const;
+  TokenRoom FindRoomForToken(std::string_view user) const;
+  std::map<std::string, SigningKey> SigningKeys() const;
+  std::optional<SigningKey> FindSigningKey(const std::string& name) const;
   std::map<std::string, Webhook> Webhooks() const;
   // A number that changes whenever Webhooks() or Scripts() does. Takes no lock.
   std::uint64_t hook_changes() const { return hook_changes_; }
@@ -242,6 +253,8 @@ class AccessTable {
   // The scope of the setting that the table has under this key. Empty: there is none.
   std::string_view FindScope(const Key& parsed, const std::string& key) const
       QUORATE_REQUIRES(mutex_);
+  void SetToken(const std::string& key, const std::optional<std::string>& value)
+      QUORATE_REQUIRES(mutex_);
   void SetRules(const std::string& prefix, const std::optional<std::string>& value)
       QUORATE_REQUIRES(mutex_);
   void SetMirrors(const std::string& repository, const std::optional<std::string>& value)
@@ -289,6 +302,8 @@ class AccessTable {
   std::map<std::string, Token, std::less<>> tokens_ QUORATE_GUARDED_BY(mutex_);     // By key.
   std::map<std::string, SshKey, std::less<>> ssh_keys_ QUORATE_GUARDED_BY(mutex_);  // By key.
   std::map<std::string, Session> sessions_ QUORATE_GUARDED_BY(mutex_);              // By key.
+  TokenIndex token_index_ QUORATE_GUARDED_BY(mutex_);
+  std::map<std::string, SigningKey> signing_keys_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::string, Webhook> webhooks_ QUORATE_GUARDED_BY(mutex_);
   std::map<std::pair<std::string, std::string>, std::shared_ptr<const Script>> scripts_
       QUORATE_GUARDED_BY(mutex_);  // By event and scope.

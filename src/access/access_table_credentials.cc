@@ -71,6 +71,7 @@ Result<Caller> AccessTable::AuthenticateKey(std::string_view digest) const {
   return Caller{.user = key.user,
                 .credential = key.name,
                 .expires_unix = key.expires_unix,
+                .created_unix = key.created_unix,
                 .over_ssh = true,
                 .record = found->first};
 }
@@ -149,7 +150,9 @@ Result<Caller> AccessTable::OwnerOfToken(const std::string& key) {
                 .credential = record.name,
                 .level_max = record.level_max,
                 .scope = record.scope,
+                .refs = record.refs,
                 .expires_unix = record.expires_unix,
+                .created_unix = record.created_unix,
                 .record = key};
 }
 

@@ -105,7 +105,7 @@ Level AccessTable::LevelOnScope(const Caller& caller, std::string_view scope) co
 
 bool AccessTable::MayCreate(const Caller& caller, std::string_view repository) const {
   const MutexLock lock(mutex_);
-  return Find(caller, repository, /*prefixes_only=*/true) >= Level::kWrite;
+  return caller.refs.empty() && Find(caller, repository, /*prefixes_only=*/true) >= Level::kWrite;
 }
 
 std::vector<AccessTable::GrantEntry> AccessTable::GrantsOf(const std::string& user) const {

@@ -36,6 +36,11 @@ Result<std::string> ParseScope(std::string_view text);
 bool Covers(std::string_view scope, std::string_view repository);
 // All scopes that cover a repository, the widest first. They borrow from its name.
 std::vector<std::string_view> ScopesCovering(std::string_view repository);
+// Returns the narrowest prefix that covers a repository: "group/", or "*".
+inline std::string_view FolderOf(std::string_view repository) {
+  const std::string_view folder = repository.substr(0, repository.rfind('/') + 1);
+  return folder.empty() ? kEverything : folder;
+}
 // Whether `scope` is a repository, or all that some name begins with.
 inline bool IsPrefix(std::string_view scope) {
   return scope == kEverything || scope.ends_with('/');

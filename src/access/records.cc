@@ -11,10 +11,10 @@ namespace quorate::access {
 namespace {
 
 // In the order of Key::Kind.
-constexpr std::array<std::string_view, 15> kPrefixes = {
-    "user/",    "group/",   "member/",         "grant/",   "token/",
-    "ssh-key/", "webhook/", "hook/",           "storage/", "former-name/",
-    "quota/",   "mirrors/", "secret/session/", "rules/",   "prepared-name/"};
+constexpr std::array<std::string_view, 16> kPrefixes = {
+    "user/",           "group/", "member/",        "grant/",       "token/", "ssh-key/",
+    "webhook/",        "hook/",  "storage/",       "former-name/", "quota/", "mirrors/",
+    "secret/session/", "rules/", "prepared-name/", "signing-key/"};
 
 bool HasTwoNames(Key::Kind kind) {
   return kind == Key::Kind::kMember || kind == Key::Kind::kGrant || kind == Key::Kind::kScript;
@@ -166,6 +166,7 @@ std::string Encode(const Token& token) {
   record.set_created_unix(token.created_unix);
   record.set_expires_unix(token.expires_unix);
   record.set_used_day(token.used_day);
+  record.mutable_refs()->Add(token.refs.begin(), token.refs.end());
   return record.SerializeAsString();
 }
 
@@ -181,7 +182,25 @@ Result<Token> DecodeToken(std::string_view bytes) {
                .scope = record.scope(),
                .created_unix = record.created_unix(),
                .expires_unix = record.expires_unix(),
-               .used_day = record.used_day()};
+               .used_day = record.used_day(),
+               .refs = {record.refs().begin(), record.refs().end()}};
+}
+
+std::string Encode(const SigningKey& key) {
+  proto::SigningKey record;
+  record.set_user(key.user);
+  record.set_web_key(key.web_key);
+  record.set_fingerprint(key.fingerprint);
+  record.set_created_unix(key.created_unix);
+  return record.SerializeAsString();
+}
+
+Result<SigningKey> DecodeSigningKey(std::string_view bytes) {
+  const auto record = QUORATE_TRY(Parse<proto::SigningKey>(bytes, "signing key"));
+  return SigningKey{.user = record.user(),
+                    .web_key = record.web_key(),
+                    .fingerprint = record.fingerprint(),
+                    .created_unix = record.created_unix()};
 }
 
 std::string Encode(const SshKey& key) {
@@ -215,6 +234,7 @@ std::string Encode(const Webhook& webhook) {
   record.set_skips_refused(webhook.skips_refused);
   record.set_authorization(webhook.authorization);
   record.set_epoch(webhook.epoch);
+  record.set_feed_after(webhook.feed_after);
   return record.SerializeAsString();
 }
 
@@ -227,7 +247,8 @@ Result<Webhook> DecodeWebhook(std::string_view bytes) {
                  .owner = record.owner(),
                  .skips_refused = record.skips_refused(),
                  .authorization = record.authorization(),
-                 .epoch = record.epoch()};
+                 .epoch = record.epoch(),
+                 .feed_after = record.feed_after()};
 }
 
 std::string Encode(const Script& script) {

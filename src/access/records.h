@@ -42,8 +42,17 @@ struct Token {
   Level level_max = Level::kAdmin;
   std::string scope{kEverything};
   std::int64_t created_unix = 0;
-  std::int64_t expires_unix = 0;  // 0: never.
-  std::int64_t used_day = 0;      // Since 1970; 0: never.
+  std::int64_t expires_unix = 0;    // 0: never.
+  std::int64_t used_day = 0;        // Since 1970; 0: never.
+  std::vector<std::string> refs{};  // See ref_limits.h.
+};
+
+// The public key with which a backend signs tokens for its robot (oidc/own_tokens.h).
+struct SigningKey {
+  std::string user{};
+  std::string web_key{};
+  std::string fingerprint{};
+  std::int64_t created_unix = 0;
 };
 
 struct SshKey {
@@ -67,6 +76,7 @@ struct Webhook {
   std::string authorization{};  // The value of that header, a secret. Empty: none is sent.
   // It gets the entries of this epoch and later ones (hooks/start.h). 0: it was added before cluster version 7.
   std::uint64_t epoch = 0;
+  std::string feed_after{};  // If set, it also gets the feed of events after this position.
 };
 // The epoch of restored webhooks and scripts. Every later one has a greater epoch.
 inline constexpr std::uint64_t kFirstEpoch = 1;
@@ -90,7 +100,8 @@ struct Quota {
 
 // "user/NAME", "group/NAME", "member/GROUP/USER", "grant/SUBJECT/SCOPE", "token/SHA-256",
 // "ssh-key/SHA-256", "webhook/NAME", "hook/EVENT/SCOPE", "storage/NAME", "former-name/NAME", "quota/SCOPE",
-// "mirrors/REPOSITORY", "secret/session/SHA-256", "rules/PREFIX", "prepared-name/NAME"
+// "mirrors/REPOSITORY", "secret/session/SHA-256", "rules/PREFIX", "prepared-name/NAME",
+// "signing-key/NAME"
 struct Key {
   enum class Kind : std::uint8_t {
     kUser,
@@ -108,6 +119,7 @@ struct Key {
     kSession,
     kRules,
     kPreparedName,  // See reserved_names.h. The value is empty.
+    kSigningKey,
   };
   Kind kind;
   std::string first;     // What the key names first.
@@ -134,6 +146,7 @@ std::string Encode(const User& user);
 std::string Encode(const Token& token);
 std::string Encode(const Session& session);
 std::string Encode(const SshKey& key);
+std::string Encode(const SigningKey& key);
 std::string Encode(const Webhook& webhook);
 std::string Encode(const Script& script);
 std::string Encode(const Quota& quota);
@@ -145,6 +158,7 @@ Result<User> DecodeUser(std::string_view bytes);
 Result<Token> DecodeToken(std::string_view bytes);
 Result<Session> DecodeSession(std::string_view bytes);
 Result<SshKey> DecodeSshKey(std::string_view bytes);
+Result<SigningKey> DecodeSigningKey(std::string_view bytes);
 Result<Webhook> DecodeWebhook(std::string_view bytes);
 Result<Script> DecodeScript(std::string_view bytes);
 Result<Quota> DecodeQuota(std::string_view bytes);

@@ -22,6 +22,7 @@ quorate_module(archive COLD
     format/segment.h
     format/segment_chain.h
     format/server_records.h
+    restore/empty_fork.h
     restore/state_digest.h
     contents/timelines.h
     contents/restore_test_index.h
@@ -84,6 +85,7 @@ quorate_module(archive COLD
     format/segment.cc
     format/segment_chain.cc
     format/server_records.cc
+    restore/empty_fork.cc
     restore/state_digest.cc
     contents/timelines.cc
     contents/restore_test_index.cc

@@ -4,7 +4,7 @@ find_package(nlohmann_json REQUIRED)
 
 # CLI11 takes long to compile, so the files that include it compile together.
 set_source_files_properties(access/access_command_line.cc cluster/cluster_command_line.cc common/command_line.cc integrations/gitlab_command_line.cc
-  common/empty_values.cc
+  common/empty_values.cc integrations/event_command_line.cc
   help/help_command_line.cc integrations/hook_command_line.cc lfs/lfs_command_line.cc help/manual.cc integrations/mirror_command_line.cc
   repo/quota_command_line.cc repo/repo_command_line.cc PROPERTIES UNITY_GROUP options)
 
@@ -57,6 +57,7 @@ quorate_module(cli UNOPTIMIZED
     import/source.h
     import/source_locks.h
     import/tasks.h
+    integrations/event_command_line.h
     integrations/gitlab_check.h
     integrations/gitlab_command_line.h
     integrations/hook_command_line.h
@@ -124,6 +125,7 @@ quorate_module(cli UNOPTIMIZED
     import/source.cc
     import/source_locks.cc
     import/tasks.cc
+    integrations/event_command_line.cc
     integrations/gitlab_check.cc
     integrations/gitlab_command_line.cc
     integrations/hook_command_line.cc

@@ -86,6 +86,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/catalog_record.h
     meta/cluster_version.h
     meta/descriptors.h
+    meta/event_feed.h
     meta/interim_name.h
     meta/key_watch.h
     meta/node_table.h
@@ -261,6 +262,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     meta/catalog_record.cc
     meta/cluster_version.cc
     meta/descriptors.cc
+    meta/event_feed.cc
     meta/key_watch.cc
     meta/node_table.cc
     meta/other_spellings.cc
@@ -428,6 +430,7 @@ quorate_module(cluster COLD SIMULATED_TESTS
     liveness/peer_table_test.cc
     liveness/rollback_detector_test.cc
     meta/catalog_test.cc
+    meta/event_feed_test.cc
     meta/key_watch_test.cc
     meta/node_table_test.cc
     meta/other_spellings_test.cc

@@ -1,14 +1,17 @@
 #include "cluster/metadata.h"
 
+#include <functional>
 #include <utility>
 
+#include "cluster/meta/event_feed.h"
 #include "cluster/other_nodes.h"
 #include "env/wait.h"
 
 namespace quorate::cluster {
 
 access::AccessChanges Metadata::ChangeAccess(std::string by) const {
-  access::AccessChanges changes(meta, random, wall_clock, std::move(by), &access);
+  access::AccessChanges changes(meta, random, wall_clock, access, std::move(by),
+                                std::bind_front(&EventFeed::Stage, &events));
   changes.StartHooksBy([this] {
     if (version.in_use() >= kVersionOfEventStarts) {
       return access::HookStart::kEpoch;

@@ -17,6 +17,7 @@
 
 namespace quorate::cluster {
 
+class EventFeed;
 class KeyWatches;
 class OtherNodes;
 
@@ -33,6 +34,7 @@ struct Metadata {
   const Catalog& catalog;
   access::AccessTable& access;
   ClusterVersion& version;
+  EventFeed& events;
   KeyWatches& key_watches;
   RunningTime& running_time;
   const env::WallClock& wall_clock;

@@ -85,6 +85,7 @@ void Node::Impl::StartTasks() {
     const std::vector<std::string> uses = access_.TakeFirstUses();
     return uses.empty() ? Ok() : metadata_->ChangeAccess("quorate").NoteUses(uses);
   });
+  meta_tasks_.Add("tend_events", round, [this] { return feed_->Poll(); });
   meta_tasks_.Add("sum_usage", second_from_start, [this] { quotas_->Poll(); });
   meta_tasks_.Start();
 

@@ -59,7 +59,12 @@ Status Node::Impl::Open() {
   NoteOthersInMarks();
   MarkVolumes();
   QUORATE_TRY(OpenRepositories());
-  QUORATE_TRY(catalog_->Load(meta_->transactions()));
+  feed_ = std::make_unique<EventFeed>(EventFeed::Deps{.self = id(),
+                                                      .cluster_id = cluster_id(),
+                                                      .meta = meta_->transactions(),
+                                                      .version = version_,
+                                                      .clock = env_.wall});
+  QUORATE_TRY(catalog_->Load(meta_->transactions(), *feed_));
   QUORATE_TRY(access_.Load(meta_->transactions()));
   census_ = std::make_unique<GroupCensus>(
       GroupCensus::Deps{.catalog = *catalog_,
@@ -114,6 +119,7 @@ void Node::Impl::MakeParts() {
                                                   .catalog = *catalog_,
                                                   .access = access_,
                                                   .version = version_,
+                                                  .events = *feed_,
                                                   .key_watches = *key_watches_,
                                                   .running_time = *running_time_,
                                                   .wall_clock = env_.wall,
@@ -312,6 +318,7 @@ Status Node::Impl::StartMeta() {
              key_watches_->OnKeys(lsn, updates);
              for (const txn::KeyUpdate& update : updates) {
                version_.OnKey(update.key, update.value);
+               LogOwnEvent(update, id(), env_.logger);
                if (others_ != nullptr) {
                  others_->OnKey(update.key, update.value);
                }
@@ -418,6 +425,7 @@ Status Node::Impl::OpenRepositories() {
           .open_max = options_.open_partitions_max,
           .openings_max = options_.openings_max,
           .newest_hook = [this] { return access_.NewestHookTime(); },
+          .stores_creations = [this] { return version_.in_use() >= kVersionOfCreations; },
           .on_changed =
               [this](PartitionId id) {
                 changed_->Add(id);

@@ -86,14 +86,18 @@ Status RepositoryManager::MakeFork(const ForkOptions& options) {
   if (!info) {
     return Error(Code::kNotFound, fmt::format("there is no repository {}", options.from));
   }
-  CreateRepositoryOptions create{.name = options.to,
-                                 .format = origin->format(),
-                                 .reuses_name = options.reuses_name,
-                                 .takes_settings = options.takes_settings,
-                                 .origin = QUORATE_INJECTED(injected_bugs, show_unfinished_forks)
-                                               ? PartitionId{}
-                                               : origin->partition(),
-                                 .origin_at = info->ref_version};
+  CreateRepositoryOptions create{
+      .name = options.to,
+      .format = origin->format(),
+      .reuses_name = options.reuses_name,
+      .takes_settings = options.takes_settings,
+      .origin = QUORATE_INJECTED(injected_bugs, show_unfinished_forks) ? PartitionId{}
+                                                                       : origin->partition(),
+      .origin_at = info->ref_version,
+      .author = options.author,
+      .source = options.restored_from.empty() ? options.from : options.restored_from,
+      .is_restored = !options.restored_from.empty(),
+      .creation = options.creation};
   if (!info->head.symref.empty()) {
     create.default_branch = info->head.symref;
   }

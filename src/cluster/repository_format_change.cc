@@ -24,6 +24,7 @@
 #include "cluster/housekeeping/fork_lfs_files.h"
 #include "cluster/housekeeping/object_tasks.h"
 #include "cluster/housekeeping/quotas.h"
+#include "cluster/meta/event_feed.h"
 #include "cluster/meta/interim_name.h"
 #include "cluster/repository_manager.h"
 #include "env/wait.h"
@@ -124,13 +125,9 @@ class FormatChange {
     QUORATE_TRY(CheckCatalogAllows(empty));
     const PartitionId successor = QUORATE_TRY(MakeSuccessor(empty));
     QUORATE_FAULT("cluster.format_before_removal");
-    Status removed = txn::StatusOf(txn::RunTransaction(
-        former_.transactions(),
-        {.actor = actor_, .isolation = txn::Isolation::kSerializable, .awaits_apply = false},
-        [&empty](txn::Transaction& transaction) {
-          return StageRemovalOfEmpty(transaction, empty);
-        }));
+    Status removed = RemoveFormer(empty, successor);
     if (!removed && removed.error().code() != Code::kOutcomeUnknown) {
+      static_cast<void>(deps_.metadata.events.Hold(former_.partition(), std::nullopt));
       Delete(interim_name_, successor);
       return removed;
     }
@@ -150,6 +147,24 @@ class FormatChange {
       deps_.quotas.Survey();
     }
     return Ok();
+  }
+
+  // A reader of the feed must not take this for a deletion.
+  Status RemoveFormer(const EmptyRepository& empty, PartitionId successor) {
+    const access::Event changed{
+        .type = "repository.changed",
+        .author = access::AuthorOfActor(actor_),
+        .partition = successor,
+        .details = fmt::format(R"({{"object_format":"{}"}})", git::FormatName(format_))};
+    if (const Status held = deps_.metadata.events.Hold(former_.partition(), changed); !held) {
+      return Error(Code::kUnavailable, held.error().message());
+    }
+    return txn::StatusOf(txn::RunTransaction(
+        former_.transactions(),
+        {.actor = actor_, .isolation = txn::Isolation::kSerializable, .awaits_apply = false},
+        [&empty](txn::Transaction& transaction) {
+          return StageRemovalOfEmpty(transaction, empty);
+        }));
   }
 
   // Former names and mirrors would go with the partition, and a fork would lose its origin.
@@ -172,6 +187,7 @@ class FormatChange {
   Result<PartitionId> MakeSuccessor(const EmptyRepository& empty) {
     CreateRepositoryOptions options{.name = interim_name_, .format = format_};
     options.default_branch = empty.default_branch;
+    options.creation = deps_.catalog.Find(former_.partition()).value_or(CatalogRecord()).creation;
     // These nodes can link the LFS files.
     if (std::vector<NodeId> voters = NodesOf(former_.transactions().members().voters);
         voters.size() > 1 && std::ranges::count(voters, deps_.metadata.self) > 0) {

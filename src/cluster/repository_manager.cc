@@ -33,7 +33,8 @@ std::optional<RepositoryDescription> DescribeIfListed(const Repositories& reposi
   return RepositoryDescription{.name = name,
                                .partition = record.partition,
                                .format = record.format,
-                               .identity = record.identity};
+                               .identity = record.identity,
+                               .created_unix = record.creation.unix_seconds};
 }
 
 }  // namespace
@@ -210,12 +211,12 @@ Result<std::vector<RepositoryDescription>> RepositoryManager::List() const {
   return list;
 }
 
-std::vector<RepositoryDescription> RepositoryManager::ListAfter(PartitionId after,
-                                                                std::size_t count) const {
+std::vector<RepositoryDescription> RepositoryManager::ListAfter(
+    PartitionId after, std::size_t count, std::string_view name_prefix) const {
   std::vector<RepositoryDescription> list;
   for (;;) {
     const std::vector<PartitionId> ids =
-        deps_.catalog.ListPartitionsAfter(after, count - list.size());
+        deps_.catalog.ListPartitionsAfter(after, count - list.size(), name_prefix);
     if (ids.empty()) {
       return list;
     }

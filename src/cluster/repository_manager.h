@@ -107,7 +107,8 @@ class RepositoryManager {
   Result<std::vector<RepositoryDescription>> List() const;
   // Returns the next `count` repositories of List() in the order of their partitions, or fewer at
   // the end.
-  std::vector<RepositoryDescription> ListAfter(PartitionId after, std::size_t count) const;
+  std::vector<RepositoryDescription> ListAfter(PartitionId after, std::size_t count,
+                                               std::string_view name_prefix = "") const;
   // Lists the open repositories that this node leads. Does not keep them open.
   std::vector<LedRepository> ListLed() const;
   // Lists all open repositories, with the newest entry that each has applied.

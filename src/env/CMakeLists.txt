@@ -29,6 +29,7 @@ quorate_module(env
     posix/timers.h
     queue_metrics.h
     random.h
+    stage_times.h
     strand.h
     thread.h
     volume.h
@@ -53,6 +54,7 @@ quorate_module(env
     posix/thread_pool.cc
     posix/timers.cc
     posix/wait.cc
+    stage_times.cc
     wall_clock.cc
   TESTS
     posix/child_test.cc

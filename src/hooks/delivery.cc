@@ -22,9 +22,9 @@ constexpr std::chrono::seconds kDeliveryTimeout(10);
 
 std::vector<std::string> HeadersOf(const Delivery& delivery, std::int64_t now_unix) {
   std::vector<std::string> headers = {
-      "Content-Type: application/json", "Expect:",
-      "X-GitHub-Event: push",           "X-GitHub-Delivery: " + delivery.id,
-      "webhook-id: " + delivery.id,     fmt::format("webhook-timestamp: {}", now_unix)};
+      "Content-Type: application/json",   "Expect:",
+      "X-GitHub-Event: " + delivery.kind, "X-GitHub-Delivery: " + delivery.id,
+      "webhook-id: " + delivery.id,       fmt::format("webhook-timestamp: {}", now_unix)};
   if (!delivery.secret.empty()) {
     const std::string stamped = fmt::format("{}.{}.{}", delivery.id, now_unix, delivery.body);
     headers.push_back("X-Hub-Signature: sha1=" +

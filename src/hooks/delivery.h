@@ -13,12 +13,13 @@
 namespace quorate::hooks {
 
 struct Delivery {
-  std::string url;
-  std::string secret;           // Empty: without signatures.
+  std::string url{};
+  std::string secret{};         // Empty: without signatures.
   std::string id;               // The same in every attempt.
   std::string body;             // JSON
   std::string proxy{};          // Empty: the node connects by itself.
   std::string authorization{};  // The value of that header. Empty: none.
+  std::string kind = "push";    // The value of X-GitHub-Event.
 };
 
 // Returns the answer, whatever its status. Blocks for ten seconds at most, or until `stopping`.

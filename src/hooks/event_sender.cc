@@ -38,6 +38,25 @@ const char* OutcomeOf(const Result<http_client::Response>& response, bool skips_
   return response && skips_refused && Refuses(*response) ? "refused" : "failed";
 }
 
+Status StatusOfAnswer(const access::Webhook& webhook, const http_client::Response& response,
+                      std::int64_t& retry_after) {
+  if (response.ok()) {
+    return Ok();
+  }
+  retry_after = response.retry_after.count();
+  std::string reason = fmt::format("it answered with status {}", response.status);
+  if (std::optional<std::string> url = http_client::PublicUrl(response.location)) {
+    return Error(Code::kUnavailable, std::move(reason))
+        .WithDetail(std::make_shared<RedirectDetail>(*std::move(url)));
+  }
+  if (response.status == kUnauthorized) {
+    reason += fmt::format(R"(; if it wants a new token, set "{}")",
+                          http_client::HasCredential(webhook.url) ? "url" : "authorization");
+  }
+  return Refuses(response) ? Refusal(std::move(reason))
+                           : Error(Code::kUnavailable, std::move(reason));
+}
+
 }  // namespace
 
 EventSender::EventSender(AllowedHosts allowed, const env::Clock& clock, env::Metrics& metrics,
@@ -51,38 +70,40 @@ Status EventSender::Send(const Event& event, const std::atomic<bool>& stopping,
   if (response.status == kContentTooLarge) {
     response = QUORATE_TRY(SendWithin(kBriefEvent, event, stopping));
   }
-  if (response.ok()) {
-    return Ok();
-  }
-  retry_after = response.retry_after.count();
-  std::string reason = fmt::format("it answered with status {}", response.status);
-  if (std::optional<std::string> url = http_client::PublicUrl(response.location)) {
-    return Error(Code::kUnavailable, std::move(reason))
-        .WithDetail(std::make_shared<RedirectDetail>(*std::move(url)));
-  }
-  if (response.status == kUnauthorized) {
-    reason += fmt::format(R"(; if it wants a new token, set "{}")",
-                          http_client::HasCredential(event.webhook.url) ? "url" : "authorization");
-  }
-  return Refuses(response) ? Refusal(std::move(reason))
-                           : Error(Code::kUnavailable, std::move(reason));
+  return StatusOfAnswer(event.webhook, response, retry_after);
+}
+
+Status EventSender::SendFeedEvent(const access::Webhook& webhook, std::string_view id,
+                                  std::string body, std::string proxy,
+                                  const std::atomic<bool>& stopping, std::int64_t& retry_after) {
+  Delivery delivery{
+      .id = std::string(id), .body = std::move(body), .proxy = std::move(proxy), .kind = "feed"};
+  return StatusOfAnswer(webhook, QUORATE_TRY(Post(webhook, std::move(delivery), stopping)),
+                        retry_after);
 }
 
 Result<http_client::Response> EventSender::SendWithin(const EventLimits& limits, const Event& event,
                                                       const std::atomic<bool>& stopping) {
-  const std::string id = event.webhook_name + " " + event.push.transaction + " " + event.push.ref;
   std::string body = QUORATE_TRY(Render(event, limits));
-  const Delivery delivery{.url = event.webhook.url,
-                          .secret = event.webhook.secret,
-                          .id = HexEncode(Sha256(id).view().substr(0, 16)),
-                          .body = std::move(body),
-                          .proxy = event.proxy,
-                          .authorization = event.webhook.authorization};
+  return Post(event.webhook,
+              {.id = event.webhook_name + " " + event.push.transaction + " " + event.push.ref,
+               .body = std::move(body),
+               .proxy = event.proxy},
+              stopping);
+}
+
+// Completes `delivery` from the webhook, and sends only a digest of its id.
+Result<http_client::Response> EventSender::Post(const access::Webhook& webhook, Delivery delivery,
+                                                const std::atomic<bool>& stopping) {
+  delivery.url = webhook.url;
+  delivery.secret = webhook.secret;
+  delivery.authorization = webhook.authorization;
+  delivery.id = HexEncode(Sha256(delivery.id).view().substr(0, 16));
   Result<http_client::Response> response =
       send_(delivery, allowed_, clock_.WallUnix() / std::chrono::seconds(1), stopping);
   metrics_
       .GetCounter("quorate_webhooks_total", "Requests to webhooks, by outcome",
-                  {{"outcome", OutcomeOf(response, event.webhook.skips_refused)}})
+                  {{"outcome", OutcomeOf(response, webhook.skips_refused)}})
       .Add();
   return response;
 }

@@ -35,8 +35,14 @@ class EventSender {
   };
   // Ok: the receiver answered with 2xx. After another answer, `retry_after` has the seconds that it asked for.
   Status Send(const Event& event, const std::atomic<bool>& stopping, std::int64_t& retry_after);
+  // The same for an event of the feed. `id` is the same in every attempt.
+  Status SendFeedEvent(const access::Webhook& webhook, std::string_view id, std::string body,
+                       std::string proxy, const std::atomic<bool>& stopping,
+                       std::int64_t& retry_after);
 
  private:
+  Result<http_client::Response> Post(const access::Webhook& webhook, Delivery delivery,
+                                     const std::atomic<bool>& stopping);
   Result<std::string> Render(const Event& event, const EventLimits& limits);
   Result<http_client::Response> SendWithin(const EventLimits& limits, const Event& event,
                                            const std::atomic<bool>& stopping);

@@ -25,7 +25,9 @@ quorate_module(http
     api/cluster_api.h
     api/config_api.h
     api/consumers_api.h
+    api/events_api.h
     api/forced_moves.h
+    api/fork_api.h
     api/gitlab_api.h
     api/health.h
     api/history_api.h
@@ -40,6 +42,7 @@ quorate_module(http
     api/repositories_api.h
     api/script_api.h
     api/session_api.h
+    api/signing_key_api.h
     api/storage_api.h
     api/text_api.h
     api/usage_api.h
@@ -59,9 +62,11 @@ quorate_module(http
     common/json_request.h
     common/kept_connections.h
     common/local_client.h
+    common/long_poll.h
     common/notice.h
     common/relay.h
     common/request.h
+    common/request_id.h
     common/server_url.h
     common/stale_answers.h
     common/text_answers.h
@@ -111,7 +116,9 @@ quorate_module(http
     api/cluster_api.cc
     api/config_api.cc
     api/consumers_api.cc
+    api/events_api.cc
     api/forced_moves.cc
+    api/fork_api.cc
     api/gitlab_api.cc
     api/health.cc
     api/history_api.cc
@@ -126,6 +133,7 @@ quorate_module(http
     api/repositories_api.cc
     api/script_api.cc
     api/session_api.cc
+    api/signing_key_api.cc
     api/storage_api.cc
     api/text_api.cc
     api/usage_api.cc
@@ -144,9 +152,11 @@ quorate_module(http
     common/json_request.cc
     common/kept_connections.cc
     common/local_client.cc
+    common/long_poll.cc
     common/notice.cc
     common/relay.cc
     common/request.cc
+    common/request_id.cc
     common/server_url.cc
     common/stale_answers.cc
     common/text_answers.cc

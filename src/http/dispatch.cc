@@ -1,5 +1,7 @@
 #include "http/dispatch.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -11,6 +13,7 @@
 #include "http/common/forward.h"
 #include "http/common/identity.h"
 #include "http/common/json_request.h"
+#include "http/common/request_id.h"
 #include "http/common/stale_answers.h"
 #include "http/common/text_answers.h"
 #include "http/git/git_channel.h"
@@ -66,7 +69,8 @@ Status AuthorizeRoute(const Route& route, const Request& request) {
 
 // These lead the repository's group or write the archive.
 bool NeedsFullNode(const Route& route) {
-  return route.action == service::Action::kRestore || route.path.ends_with("/gc") ||
+  return route.action == service::Action::kRestore ||
+         route.action == service::Action::kRestoreWithin || route.path.ends_with("/gc") ||
          route.path.ends_with("/purge");
 }
 
@@ -138,6 +142,8 @@ class Dispatcher final : private service::ReplicaRequest {
   Awaitable<void> Run();
 
  private:
+  void NameRequest();
+  void NoteCaller();
   Awaitable<void> RunGit(std::string_view path);
   Awaitable<void> RunDownload(std::string_view path, DownloadPath download);
   Awaitable<bool> IsForgeLink(std::string_view path, DownloadPath download);
@@ -170,7 +176,20 @@ class Dispatcher final : private service::ReplicaRequest {
   std::optional<txn::Snapshot> snapshot_;  // With Runs::kAtCurrentReplica.
 };
 
+void Dispatcher::NameRequest() {
+  std::string& id = exchange_.notes().request_id;
+  id =
+      GivenRequestId(exchange_.head().Find(kRequestIdHeader), exchange_.head().Find("traceparent"));
+  if (id.empty()) {
+    env::Random& random = request_.node().metadata().random;
+    const std::uint64_t first = random.Next();
+    id = fmt::format("{:016x}{:016x}", first, random.Next());
+  }
+  exchange_.response().AddHeader(kRequestIdHeader, id);
+}
+
 Awaitable<void> Dispatcher::Run() {
+  NameRequest();
   const std::string_view target = exchange_.head().target();
   const std::string_view path = target.substr(0, target.find('?'));
   request_.host = exchange_.head().Find("host");
@@ -312,10 +331,17 @@ Awaitable<void> Dispatcher::RefusePushTarget(std::string why) {
   co_await Refuse(invalid);
 }
 
+void Dispatcher::NoteCaller() {
+  ExchangeNotes& notes = exchange_.notes();
+  notes.user = request_.context.caller.user;
+  notes.credential = request_.context.caller.credential;
+  request_.context.request_id = notes.request_id;
+}
+
 Awaitable<Status> Dispatcher::IdentifyCaller(service::Action action) {
   if (!request_.lfs.repository.empty()) {
     const Status identified = co_await IdentifyLfsCaller(request_, exchange_);
-    exchange_.notes().user = request_.context.caller.user;
+    NoteCaller();
     co_return identified;
   }
   Result<service::RequestContext> context =
@@ -327,7 +353,7 @@ Awaitable<Status> Dispatcher::IdentifyCaller(service::Action action) {
   if (action == service::Action::kPush) {
     request_.context.server_url = ServerUrlOf(request_, exchange_);
   }
-  exchange_.notes().user = request_.context.caller.user;
+  NoteCaller();
   co_return Ok();
 }
 
@@ -345,6 +371,10 @@ Awaitable<void> Dispatcher::RunRoute(RouteMatch match) {
     if (!identified) {
       co_return co_await send_error_(exchange_, identified.error());
     }
+  }
+  // The times would show others whether a repository exists, and how busy it is.
+  if (!request_.name.empty() && request_.Allows(service::Action::kRead, request_.name)) {
+    exchange_.response().ShowTimes();
   }
   if (Status allowed = Admit(route); !allowed) {
     co_return co_await Refuse(std::move(allowed).error());
@@ -397,11 +427,12 @@ Awaitable<Result<service::RepositoryHandle>> Dispatcher::Find() {
   if (route_->runs < Runs::kAtReplica) {
     co_return service::RepositoryHandle();
   }
+  const env::StageTimer timer(exchange_.client().times(), env::Stage::kWaking);
   const service::Services& services = request_.services;
   if (is_push_ && exchange_.head().Find(kTransactionHeader).empty() &&
       service::MayCreateUnasked(services, request_.context, request_.name)) {
-    Result<service::RepositoryHandle> made =
-        co_await CreateForReceivePack(request_.frontend, exchange_, request_.name);
+    Result<service::RepositoryHandle> made = co_await CreateForReceivePack(
+        request_.frontend, exchange_, request_.context, request_.name);
     if (!made || *made != nullptr) {
       request_.context.has_created = made.has_value();
       co_return made;
@@ -492,6 +523,7 @@ Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(R
   env::StrandPool& commands = commands_.emplace(
       request_.services.admission.Threads(service::ThreadsFor::kCommands, exchange_.client()));
   return net::OnPool(is_urgent ? request_.status_pool() : commands, [this, handler] {
+    const env::StageTimes::OnThisThread timing(exchange_.client().times());
     return CatchExceptions([this, handler]() -> Result<T> {
       if (snapshot_) {
         request_.view = QUORATE_TRY(
@@ -505,6 +537,9 @@ Awaitable<Result<T>> Dispatcher::Call(const Route& route, Result<T> (*handler)(R
 }
 
 Awaitable<Status> Dispatcher::RunBlocking(const Route& route) {
+  if (route.path == "/api/v1/repositories") {
+    request_.context.named_transaction = exchange_.head().Find(kTransactionHeader);
+  }
   if (route.body_bytes_max > 0) {
     std::optional<std::string> body =
         co_await ReadJsonBody(exchange_, route.body_bytes_max, &body_memory_);
@@ -519,6 +554,7 @@ Awaitable<Status> Dispatcher::RunBlocking(const Route& route) {
     }
   }
   if (route.runs == Runs::kAtCurrentReplica) {  // Waits without a thread.
+    const env::StageTimer timer(exchange_.client().times(), env::Stage::kReplication);
     Result<txn::Snapshot> snapshot = co_await service::TakeSnapshot(*request_.repository);
     if (!snapshot) {
       co_return snapshot.error();

@@ -7,6 +7,8 @@
 #include "http/api/cluster_api.h"
 #include "http/api/config_api.h"
 #include "http/api/consumers_api.h"
+#include "http/api/events_api.h"
+#include "http/api/fork_api.h"
 #include "http/api/gitlab_api.h"
 #include "http/api/health.h"
 #include "http/api/history_api.h"
@@ -19,6 +21,7 @@
 #include "http/api/repositories_api.h"
 #include "http/api/script_api.h"
 #include "http/api/session_api.h"
+#include "http/api/signing_key_api.h"
 #include "http/api/storage_api.h"
 #include "http/api/text_api.h"
 #include "http/api/usage_api.h"
@@ -103,7 +106,7 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/repositories/{repository}.git/purged/lift", kMaintain, kAtReplica, &PostPurgeLift, kJson},
     {"POST",   "/api/v1/imports", kCreate, kAnywhere, &PostImport, kJson, 201},
 
-    {"GET",    "/api/v1/repositories", kListRepositories, kAnywhere, &ListRepositories, kNoBody, 200, "after limit"},
+    {"GET",    "/api/v1/repositories", kListRepositories, kAnywhere, &ListRepositories, kNoBody, 200, "prefix after limit"},
     {"POST",   "/api/v1/repositories", kCreate, kAnywhere, &PostRepository, kJson, 201},
     {"GET",    "/api/v1/repositories/{repository}.git/log", kRead, kAtReplica, &ShowLog, kNoBody, 200, "ref filter forced only_forced limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}.git/changes", kRead, kAtReplica, &ShowChanges, kNoBody, 200, "consumer wait limit"},
@@ -114,9 +117,9 @@ std::span<const Route> Routes() {
     {"POST",   "/api/v1/repositories/{repository}.git/gc", kMaintain, kAtReplica, &JoinPacks, kJson},
     {"POST",   "/api/v1/repositories/{repository}.git/fsck", kMaintain, kAtReplica, &CheckObjects, kJson},
     {"POST",   "/api/v1/repositories/{repository}.git/purge", kMaintain, kAtReplica, &PurgeObjects, kJson},
-    {"POST",   "/api/v1/repositories/{repository}.git/fork", kRead, kAtCurrentReplica, &PostFork, kJson, 201},
+    {"POST",   "/api/v1/repositories/{repository}.git/fork", kRead, kAtReplica, &PostFork, kNoBody, 201},
     {"POST",   "/api/v1/repositories/{repository}.git/rename", kDelete, kAtReplica, &PostRename, kJson},
-    {"POST",   "/api/v1/repositories/{repository}.git/restore", kRestore, kHere, &RestoreFromArchive, kJson},
+    {"POST",   "/api/v1/repositories/{repository}.git/restore", kRestoreWithin, kHere, &RestoreFromArchive, kJson},
     {"POST",   "/api/v1/repositories/{repository}.git/archive", kRestore, kAtReplica, &RenewInArchive, kJson},
     {"PUT",    "/api/v1/repositories/{repository}.git/config/{variable}", kConfigure, kAtCurrentReplica, &SetConfig, kJson},
     {"POST",   "/api/v1/repositories/{repository}.git/consumers/{consumer}/ack", kConsume, kAtCurrentReplica, &Acknowledge, kJson},
@@ -141,6 +144,9 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/users/{user}/keys", kManageCredentials, kWithoutMajority, &ListKeys},
     {"POST",   "/api/v1/users/{user}/keys", kManageCredentials, kHere, &AddKey, kJson, 201},
     {"DELETE", "/api/v1/users/{user}/keys/{key}", kManageCredentials, kHere, &RemoveKey},
+    {"GET",    "/api/v1/signing-keys", kManageUsers, kWithoutMajority, &ListSigningKeys},
+    {"POST",   "/api/v1/signing-keys", kManageUsers, kHere, &AddSigningKey, kJson, 201},
+    {"DELETE", "/api/v1/signing-keys/{key}", kManageUsers, kHere, &RemoveSigningKey},
     {"GET",    "/api/v1/groups", kManageUsers, kWithoutMajority, &ListGroups},
     {"POST",   "/api/v1/groups", kManageUsers, kHere, &CreateGroup, kJson, 201},
     {"DELETE", "/api/v1/groups/{group}", kManageUsers, kHere, &DeleteGroup},
@@ -148,6 +154,8 @@ std::span<const Route> Routes() {
     {"DELETE", "/api/v1/groups/{group}/members/{user}", kManageUsers, kHere, &RemoveMember},
     {"GET",    "/api/v1/grants", kShowOwn, kWithoutMajority, &ListGrants},
     {"PUT",    "/api/v1/grants", kGrant, kHere, &SetGrant, kJson},
+
+    {"GET",    "/api/v1/events", kShowOwn, kHere, &ShowEvents, kNoBody, 200, "after scope limit wait"},
 
     {"GET",    "/api/v1/webhooks?repository={repository}", kShowSettings, kAtCurrentReplica, &ShowWebhookStates},
     {"GET",    "/api/v1/webhooks", kShowOwn, kWithoutMajority, &ListWebhooks, kNoBody, 200, "repository"},

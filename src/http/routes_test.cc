@@ -110,15 +110,17 @@ std::map<std::string, Expectation> Expectations() {
   add(Need::kServer, api,
       {"GET users", "POST users", "PATCH users/{user}", "DELETE users/{user}", "GET groups",
        "POST groups", "DELETE groups/{group}", "PUT groups/{group}/members/{user}",
-       "DELETE groups/{group}/members/{user}", "GET hooks", "GET hooks/{event}",
-       "POST repositories/{repository}.git/restore", "POST repositories/{repository}.git/archive"});
+       "DELETE groups/{group}/members/{user}", "GET hooks", "GET hooks/{event}", "GET signing-keys",
+       "POST signing-keys", "DELETE signing-keys/{key}",
+       "POST repositories/{repository}.git/archive"});
   add(Need::kServer, api + "cluster",
       {"GET ", "POST /leader", "POST /move", "PUT /replicas", "POST /finalize", "GET /recovery",
        "POST /recovery", "GET /recovery/result", "GET /nodes/{node}", "DELETE /nodes/{node}",
        "POST /nodes/{node}/keep", "POST /nodes/{node}/discard", "POST /nodes/{node}/drain",
        "DELETE /nodes/{node}/drain", "POST /nodes/{node}/replace"});
   add(Need::kServer, api, {"GET gitlab/check", "GET cluster/top", "GET cluster/room"});
-  add(Need::kUser, api, {"GET mirrors"});
+  add(Need::kUser, api, {"GET mirrors", "GET events"});
+  add(Need::kAdmin, one, {"POST /restore"});
   add(Need::kAdminButNoJob, api + "mirrors",
       {"POST ?repository={repository}", "POST /{mirror}/sync?repository={repository}",
        "PATCH /{mirror}?repository={repository}", "DELETE /{mirror}?repository={repository}"},
@@ -254,7 +256,7 @@ class RouteTableTest : public JobTest {
       return {"403"};
     }
     // A repository that may not be read looks like a missing one.
-    const bool names_it = route.path.contains("{repository}");
+    const bool names_it = route.path.contains("{repository}") && !route.path.ends_with("/restore");
     return names_it ? std::set<std::string>{"404"} : std::set<std::string>{"403", "404"};
   }
 };

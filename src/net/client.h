@@ -13,6 +13,8 @@
 #include <string>
 #include <utility>
 
+#include "env/stage_times.h"
+
 namespace quorate::net {
 
 // For whom, and on what, a request works.
@@ -36,6 +38,7 @@ class Client {
   // Of the current request. It is set before that request does any work.
   const Origin& origin() const { return origin_; }
   void set_origin(Origin origin) { origin_ = std::move(origin); }
+  env::StageTimes& times() { return times_; }
 
   // Exists while the connection waits for its client to send, or to read. The client is overdue
   // from `due` on. At most one for each side at a time.
@@ -74,6 +77,7 @@ class Client {
 
   const std::function<void()> cut_off_;
   Origin origin_;
+  env::StageTimes times_;
   std::atomic<Time> sends_due_{kNoWait};
   std::atomic<Time> reads_due_{kNoWait};
   std::atomic<bool> cut_{false};

@@ -6,8 +6,8 @@ find_package(nlohmann_json REQUIRED)
 find_library(CJOSE_LIBRARY cjose REQUIRED)
 
 quorate_module(oidc COLD
-  HEADERS fetch.h issuer.h issuers.h person_claims.h provider.h provider_options.h refusal_log.h signed_token.h
-  SOURCES fetch.cc issuer.cc issuers.cc person_claims.cc provider.cc refusal_log.cc signed_token.cc
+  HEADERS fetch.h issuer.h issuers.h own_tokens.h person_claims.h provider.h provider_options.h refusal_log.h signed_token.h
+  SOURCES fetch.cc issuer.cc issuers.cc own_tokens.cc person_claims.cc provider.cc refusal_log.cc signed_token.cc
   TESTS issuers_test.cc provider_test.cc signed_token_test.cc
   TEST_DEPS env_testing
   DEPS base env http_client access

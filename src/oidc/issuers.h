@@ -60,6 +60,8 @@ class Issuers {
   // Begins to read the keys.
   void Start();
 
+  bool HasIssuerOf(const SignedToken& token) const { return FindIssuer(token) != nullptr; }
+
   // `done` gets the robot. It runs on any thread, also before this returns.
   //   kInvalidArgument   the token does not count; the message says why
   //   kUnavailable       its key is unknown, and the keys of its issuer could not be read just now

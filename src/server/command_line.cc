@@ -4,6 +4,7 @@
 #include "cli/cluster/cluster_command_line.h"
 #include "cli/common/command_line.h"
 #include "cli/help/help_command_line.h"
+#include "cli/integrations/event_command_line.h"
 #include "cli/integrations/gitlab_command_line.h"
 #include "cli/integrations/hook_command_line.h"
 #include "cli/integrations/mirror_command_line.h"
@@ -23,6 +24,7 @@ int Main(int argc, const char* const* argv) {
   cli::AddRepoCommands(line);
   cli::AddLfsCommands(line);
   cli::AddAccessCommands(line);
+  cli::AddEventCommand(line);
   cli::AddWebhookCommands(line);
   cli::AddHookCommands(line);
   cli::AddMirrorCommands(line);

@@ -16,6 +16,7 @@ quorate_module(service
     commands/change_access.h
     commands/configure.h
     commands/fork.h
+    commands/fork_start.h
     commands/guard_warnings.h
     commands/import_bundle.h
     commands/import_state.h
@@ -24,6 +25,7 @@ quorate_module(service
     commands/name_preparation.h
     commands/name_reuse.h
     commands/rename.h
+    commands/repeated_creation.h
     commands/repository_commands.h
     commands/restoration.h
     commands/sessions.h
@@ -39,6 +41,9 @@ quorate_module(service
     download/member_sink.h
     download/shared_download.h
     download/zip_writer.h
+    events/feed_webhooks.h
+    events/read_events.h
+    events/record_change.h
     fetch/fetch_guard.h
     fetch/fetch_session.h
     fetch/fetch_views.h
@@ -140,6 +145,7 @@ quorate_module(service
     commands/archive_commands.cc commands/change_access.cc
     commands/configure.cc
     commands/fork.cc
+    commands/fork_start.cc
     commands/guard_warnings.cc
     commands/import_bundle.cc
     commands/import_state.cc
@@ -148,6 +154,7 @@ quorate_module(service
     commands/name_preparation.cc
     commands/name_reuse.cc
     commands/rename.cc
+    commands/repeated_creation.cc
     commands/repository_commands.cc
     commands/restoration.cc
     commands/sessions.cc
@@ -161,6 +168,9 @@ quorate_module(service
     download/git_tar.cc
     download/shared_download.cc
     download/zip_writer.cc
+    events/feed_webhooks.cc
+    events/read_events.cc
+    events/record_change.cc
     fetch/fetch_guard.cc
     fetch/fetch_session.cc
     fetch/fetch_views.cc
@@ -277,7 +287,7 @@ quorate_module(service
     retry_policy_test.cc
   TEST_DEPS env_testing git_testing objects_testing
   DEPS base env http_client net git objects query txn access oidc cluster hooks archive
-  PRIVATE_EXTERNAL absl::strings fmt::fmt BZip2::BZip2 LibArchive::LibArchive ZLIB::ZLIB
+  PRIVATE_EXTERNAL absl::strings fmt::fmt quorate::proto BZip2::BZip2 LibArchive::LibArchive ZLIB::ZLIB
   PRECOMPILE [["net/asio.h"]])
 set_source_files_properties(services.cc PROPERTIES
   COMPILE_DEFINITIONS QUORATE_VERSION="${PROJECT_VERSION}")

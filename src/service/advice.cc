@@ -24,6 +24,9 @@ std::string DescribeTokenLimits(const access::Caller& caller) {
   if (caller.level_max == access::Level::kAdmin) {
     return caller.scope;
   }
+  if (!caller.refs.empty()) {
+    return fmt::format("writing {} in {}", fmt::join(caller.refs, ", "), caller.scope);
+  }
   return fmt::format("the level {}{}", access::LevelName(caller.level_max),
                      caller.scope == access::kEverything ? "" : " on " + caller.scope);
 }
@@ -77,8 +80,11 @@ std::string AdviseCreation(std::string_view name) {
 std::string AdviseRenewal(const access::AccessTable& table, const access::Caller& caller,
                           bool has_provider) {
   const access::User user = table.FindUser(caller.user).value_or(access::User());
-  const std::string create = fmt::format("token create NAME --expires 90d{}{}",
-                                         LevelOption(caller.level_max), ScopeOption(caller.scope));
+  std::string create = fmt::format("token create NAME --expires 90d{}{}",
+                                   LevelOption(caller.level_max), ScopeOption(caller.scope));
+  for (const std::string& pattern : caller.refs) {
+    create += " --refs " + ShellWord(pattern);
+  }
   std::string ways;
   if (has_provider && !user.issuer.empty()) {
     ways += "  sign in to the web UI through your provider, and open \"Tokens and keys\", or\n";

@@ -7,6 +7,7 @@
 
 #include "net/hop.h"
 #include "oidc/issuers.h"
+#include "oidc/own_tokens.h"
 #include "service/advice.h"
 #include "service/read_repository.h"
 
@@ -33,8 +34,25 @@ Result<access::Caller> OwnerOfToken(const Services& services, const std::string&
   return caller;
 }
 
+// An issuer has precedence, because it chooses the ids of its keys itself.
+bool IsOwnToken(const Services& services, const oidc::SignedToken& token) {
+  const oidc::Issuers* const issuers = services.deps.issuers;
+  return issuers == nullptr ||
+         (!issuers->HasIssuerOf(token) &&
+          (token.claims.contains("level") ||
+           services.deps.node.access().FindSigningKey(token.key_id).has_value()));
+}
+
 // For a job of another system, which shows the token that this system has given it.
 Awaitable<Result<access::Caller>> FindJob(const Services& services, const std::string& token) {
+  Result<oidc::SignedToken> parsed = oidc::ParseSignedToken(token);
+  if (parsed && IsOwnToken(services, *parsed)) {
+    co_return oidc::AuthenticateOwnToken(services.deps.node.access(), *std::move(parsed),
+                                         services.deps.node.wall_clock().NowSeconds());
+  }
+  if (services.deps.issuers == nullptr) {
+    co_return parsed.error();
+  }
   auto start = [&](Callback<Result<access::Caller>> done) {
     services.deps.issuers->Authenticate(token, std::move(done));
   };
@@ -115,7 +133,7 @@ Awaitable<Result<access::Caller>> Authenticate(const Services& services,
       co_return confirmed.error();
     }
   }
-  if (credential.kind == Kind::kToken && table.has_users() && services.deps.issuers != nullptr &&
+  if (credential.kind == Kind::kToken && table.has_users() &&
       oidc::IsSignedToken(credential.value)) {
     Result<access::Caller> job = co_await FindJob(services, credential.value);
     co_return AsAuthentication(std::move(job));
@@ -127,7 +145,10 @@ std::string ExpiryWarning(const Services& services, const access::Caller& caller
   constexpr std::chrono::days kNotice(14);
   const auto left = std::chrono::seconds(caller.expires_unix) -
                     std::chrono::floor<std::chrono::seconds>(services.deps.clock.WallUnix());
-  if (caller.expires_unix == 0 || left > kNotice) {
+  // A token for one job is meant to expire.
+  const bool is_short_lived =
+      std::chrono::seconds(caller.expires_unix - caller.created_unix) <= std::chrono::days(1);
+  if (caller.expires_unix == 0 || left > kNotice || is_short_lived) {
     return "";
   }
   const auto days = std::chrono::ceil<std::chrono::days>(left).count();

@@ -77,8 +77,11 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
     case Action::kRead:
       return NeedLevel(table, context, scope, Level::kRead);
     case Action::kPush:
-    case Action::kConsume:
       return NeedLevel(table, context, scope, Level::kWrite);
+    case Action::kWriteAny:
+    case Action::kConsume:
+      QUORATE_TRY(NeedLevel(table, context, scope, Level::kWrite));
+      return Unless(caller.refs.empty(), context, "may write only some references");
     case Action::kCreate:
       return Unless(table.MayCreate(caller, scope), context,
                     fmt::format("may not create {}", scope));
@@ -104,6 +107,10 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
           fmt::format("needs admin on {}, because one of the two names has settings "
                       "of its own, such as grants or webhooks, or other scripts would apply",
                       scope));
+    case Action::kRestoreWithin:
+      return Unless(table.IsAdministrator(caller) ||
+                        table.LevelOnScope(caller, access::FolderOf(scope)) == Level::kAdmin,
+                    context, fmt::format("is not an administrator of {}", access::FolderOf(scope)));
     case Action::kShowSettings:
       return NeedAdminOfScope(table, context, scope);
     case Action::kManageWebhooks:
@@ -139,7 +146,8 @@ Status Decide(const AccessTable& table, const RequestContext& context, Action ac
 }
 
 bool BypassesGitLab(const AccessTable& table, Action action, std::string_view scope) {
-  return (action == Action::kPush || action == Action::kCreate) && table.IsInStorage(scope);
+  return (action == Action::kPush || action == Action::kWriteAny || action == Action::kCreate) &&
+         table.IsInStorage(scope);
 }
 
 bool IsOpenToGitLab(const AccessTable& table, Action action, std::string_view scope) {
@@ -188,6 +196,10 @@ std::string ExplainDenial(const AccessTable& table, const access::Caller& caller
   }
   if (!HasScope(action) || action == Action::kManageCredentials) {
     return reason;
+  }
+  if (action == Action::kRestoreWithin) {
+    return fmt::format("{}. {}", reason,
+                       AdviseGrant(caller, Level::kAdmin, access::FolderOf(scope)));
   }
   // A grant on a former name would not help. Only a reader may learn the present one.
   const bool is_of_repository =

@@ -17,8 +17,10 @@ enum class Action : std::uint8_t {
   kReadMetrics,       // Any user, because metrics name repositories.
 
   // The scope is a repository. A former name counts as the present one, except for kCreate.
-  kRead,           // Level read: fetch, history, configuration, the origin of a fork.
-  kPush,           // Level write.
+  kRead,  // Level read: fetch, history, configuration, the origin of a fork.
+  kPush,  // Level write.
+  // The next three also need a token that is not limited to some references.
+  kWriteAny,       // Level write: LFS locks and imports, which concern all references.
   kConsume,        // Level write: create, advance and remove consumers.
   kCreate,         // Level write on a prefix of the name.
   kSeeHiddenRefs,  // Level admin, like all that follow.
@@ -30,6 +32,8 @@ enum class Action : std::uint8_t {
   // The scope is a name that a repository takes. In addition to kCreate.
   kReuseName,           // Level admin on this former name, or on the repository to which it leads.
   kRenameWithSettings,  // Level admin on the name.
+
+  kRestoreWithin,  // Level admin on a prefix of the name.
 
   // The scope is a repository, a prefix or "*". Level admin.
   kShowSettings,    // Grants and webhooks.

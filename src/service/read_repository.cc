@@ -1,5 +1,6 @@
 #include "service/read_repository.h"
 
+#include <optional>
 #include <utility>
 
 #include "archive/restore/restore.h"
@@ -34,6 +35,10 @@ Awaitable<Result<txn::Snapshot>> TakeSnapshot(cluster::Repository& repository) {
   txn::TransactionManager& transactions = repository.transactions();
   auto* const once = dynamic_cast<OneBarrierRepository*>(&repository);
   if (!ReadsStale(repository) && (once == nullptr || !once->has_passed())) {
+    std::optional<env::StageTimer> timer;
+    if (once != nullptr) {
+      timer.emplace(once->times(), env::Stage::kReplication);
+    }
     Result<txn::Snapshot> current = co_await TakeSnapshot(transactions);
     if (current && once != nullptr) {
       once->NotePassed();

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "access/access_table.h"
+#include "access/events.h"
 
 namespace quorate::service {
 
@@ -26,6 +27,13 @@ struct RequestContext {
   bool has_created = false;
   // For a write: the URL of this server in the client's LFS links, without a final slash. Empty: unknown.
   std::string server_url{};
+  std::string request_id{};
+
+  access::Author author() const {
+    return {.actor = caller.user.empty() ? actor : caller.user,
+            .credential = caller.credential,
+            .request = request_id};
+  }
 };
 
 }  // namespace quorate::service

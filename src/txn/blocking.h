@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "base/result.h"
+#include "env/stage_times.h"
 #include "env/wait.h"
 #include "txn/transaction_manager.h"
 
 namespace quorate::txn {
 
 inline Result<Snapshot> AwaitSnapshot(TransactionManager& transactions) {
+  const env::StageTimer timer(env::Stage::kReplication);
   return env::Await<Result<Snapshot>>(
       [&](auto done) { transactions.ReadSnapshot(std::move(done)); });
 }

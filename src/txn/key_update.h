@@ -13,7 +13,7 @@ namespace quorate::txn {
 struct KeyUpdate {
   std::string key;
   std::optional<std::string> value{};   // Nothing: the key was removed.
-  std::optional<std::string> before{};  // Only a KeyObserver gets it.
+  std::optional<std::string> before{};  // Only a KeyObserver and a transaction have it.
 };
 
 // Gets all updates of one entry at once, so that a copy never shows a part of a transaction.

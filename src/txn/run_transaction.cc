@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "env/stage_times.h"
 #include "txn/conflict.h"
 
 namespace quorate::txn {
@@ -172,6 +173,7 @@ void ContinueRun(const std::shared_ptr<TransactionRun>& run, env::Strand* strand
 
 Result<CommitOutcome> RunTransaction(TransactionManager& manager, RunOptions options,
                                      StageChanges stage) {
+  const env::StageTimer timer(env::Stage::kReplication);
   TransactionRun run(manager, std::move(options), std::move(stage));
   while (run.Prepare()) {
     std::optional<TransactionManager::PendingCommit> pending;

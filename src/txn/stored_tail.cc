@@ -7,6 +7,7 @@
 
 #include "txn/entry_trial.h"
 #include "txn/internal/formats/entry_codec.h"
+#include "txn/stamped_key.h"
 
 namespace quorate::txn {
 namespace {
@@ -38,7 +39,7 @@ void AddToTail(Lsn lsn, const internal::LogRecord& record, StoredTail& tail) {
     } else if (const auto* const head = std::get_if<internal::HeadChange>(&change)) {
       add_move("HEAD", *head);
     } else if (const auto* const key = std::get_if<internal::KeyChange>(&change)) {
-      tail.keys[key->key] = key->after;
+      tail.keys[StoredKeyOf(key->key, lsn)] = key->after;
     } else if (const auto* const config = std::get_if<internal::ConfigChange>(&change)) {
       tail.config[config->name] = config->after;
     } else if (const auto* const create = std::get_if<internal::RepositoryCreate>(&change)) {

@@ -10,6 +10,7 @@
 #include "git/ref_name.h"
 #include "txn/internal/transaction_state.h"
 #include "txn/internal/verification/window_keys.h"
+#include "txn/stamped_key.h"
 
 namespace quorate::txn {
 namespace {
@@ -323,6 +324,26 @@ Status Transaction::StageKey(std::string key, std::optional<std::optional<std::s
   staged.value = std::move(value);
   state_->keys.push_back(std::move(staged));
   return Ok();
+}
+
+Status Transaction::StageStampedKey(std::string_view prefix, std::string value) {
+  QUORATE_TRY(CheckOpen(LifeCycleError::Call::kStage));
+  if (state_->keys.size() >= kStampIndexMax) {
+    return Error(Code::kResourceExhausted, "the transaction changes too many keys");
+  }
+  return StageKey(UnstampedKey(id_.bytes, state_->keys.size(), prefix), std::nullopt,
+                  std::move(value));
+}
+
+std::vector<KeyUpdate> Transaction::StagedKeys() const {
+  std::vector<KeyUpdate> updates;
+  if (is_open()) {
+    updates.reserve(state_->keys.size());
+    for (const internal::StagedKey& staged : state_->keys) {
+      updates.push_back({.key = staged.key, .value = staged.value, .before = staged.in_snapshot});
+    }
+  }
+  return updates;
 }
 
 // The consumer that the snapshot has of this name, about to be changed.

@@ -21,6 +21,7 @@
 #include "objects/pack_installer.h"
 #include "txn/conflict.h"
 #include "txn/consumer.h"
+#include "txn/key_update.h"
 #include "txn/life_cycle.h"
 #include "txn/snapshot.h"
 
@@ -130,6 +131,10 @@ class Transaction {
   // staged again: the last value counts, and an expectation is of the value staged before.
   Status StageKey(std::string key, std::optional<std::optional<std::string>> expected,
                   std::optional<std::string> value);
+  // Adds a key whose name is `prefix` and a stamp (stamped_key.h). REQUIRES: cluster version 7.
+  Status StageStampedKey(std::string_view prefix, std::string value);
+  // Returns the staged keys in their order, with their values in the snapshot. It is empty after the end.
+  std::vector<KeyUpdate> StagedKeys() const;
 
   // What the transaction sees: its snapshot under its own changes. What comes from the snapshot is
   // declared as read by the call, a range as a whole, also what does not exist and wherever `visit`

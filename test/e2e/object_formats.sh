@@ -45,6 +45,7 @@ test_expect_success 'an empty repository takes either format, and keeps its sett
   q repo create c/narrow && git -C narrow push --quiet "$url/c/narrow.git" main && has c/narrow narrow &&
   q repo create c/wide && q repo set c/wide --description Tools &&
   git -C wide push --quiet "$url/c/wide.git" main:first && has c/wide wide && same "$(q repo config get c/wide gitweb.description)" Tools &&
+  same "$(q events --scope c/wide | grep -o "repository[.][a-z]*" | xargs)" "repository.created repository.configured repository.changed" &&
   for branch in main trunk; do
     q repo create c/$branch --default-branch $branch && git -C wide push --quiet "$url/c/$branch.git" main:first &&
       git -C wide push --quiet "$url/c/$branch.git" main:$branch && git ls-remote --symref "$url/c/$branch.git" | grep "^ref: refs/heads/$branch" || return 1

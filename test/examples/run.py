@@ -1,8 +1,11 @@
 #!build/python/bin/python3
 """Runs the commands of examples/README.md on three nodes with users, and kills the node that each backend uses.
 
+A follower of the events, which prefers the same node, must miss nothing.
+
 usage: test/examples/run.py [BINARY]"""
 
+import http.client
 import json
 import os
 import re
@@ -10,6 +13,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import threading
 from pathlib import Path
 from subprocess import PIPE, STDOUT
 
@@ -59,7 +63,35 @@ class Cluster:
         wait_for("three voters in each partition", is_whole)
 
 
-def run_backend(cluster, commands, folder):
+class Follower(threading.Thread):
+    def __init__(self, cluster):
+        super().__init__(daemon=True)
+        self.cluster = cluster
+        self.events = []
+
+    def run(self):
+        query = "wait=30"
+        while True:
+            for node in self.cluster.nodes:
+                try:
+                    response = request(node.http, "GET", f"/api/v1/events?{query}", None, {"Authorization": f"Bearer {self.cluster.token}"})
+                except (OSError, http.client.HTTPException):
+                    continue
+                if response.status == 200:
+                    page = json.loads(response.body)
+                    self.events += page["events"]
+                    query = f"wait=30&after={page['next']}"
+                    break
+
+
+def check_events(cluster, follower, name):
+    events = cluster.api("GET", "/events")["events"]
+    wait_for("the follower to have each event once", lambda: follower.events == events)
+    life = [(one["type"], one["scope"]) for one in events if one["type"].startswith("repository.") and one["scope"].startswith(name)]
+    need(life == [(f"repository.{step}", scope) for scope in (name, f"{name}-restored") for step in ("created", "deleted")], f"the events are {life}")
+
+
+def run_backend(cluster, follower, commands, folder):
     urls = [f"http://{node.http}" for node in cluster.nodes]
     variables = {"SERVER": urls[0], "QUORATE_SERVERS": ",".join(urls), "QUORATE_TOKEN": cluster.token}
     variables["no_proxy"] = variables["NO_PROXY"] = f"127.0.0.1,{os.environ.get('no_proxy', '')}"
@@ -74,12 +106,13 @@ def run_backend(cluster, commands, folder):
     need(backend.returncode == 0, f"{folder.name}: the commands have ended with status {backend.returncode}")
     need(not (omitted := re.findall(OMISSION, output)), f"{folder.name}: the generator has left out {omitted}")
     need(f"leaving {urls[0]}" in output, f"{folder.name}: the backend has not noticed the kill")
-    need(re.search(OUTPUT, re.sub(r"leaving .*\n", "", output)), f"{folder.name}: the output is wrong")
+    need(found := re.search(OUTPUT, re.sub(r"leaving .*\n", "", output)), f"{folder.name}: the output is wrong")
     cluster.nodes[0].launch()
     cluster.nodes[0].await_ready()
     cluster.await_health()
     names = [one["name"] for one in cluster.api("GET", "/repositories")["repositories"]]
     need(names == ["templates/app"], f"{folder.name}: the repositories are {names}")
+    check_events(cluster, follower, found[1])
 
 
 def main():
@@ -93,10 +126,12 @@ def main():
     cluster = Cluster(Path(sys.argv[1] if sys.argv[1:] else "build/dev/src/server/quorate").resolve(), folder)
     try:
         cluster.start()
+        follower = Follower(cluster)
+        follower.start()
         for name, commands in blocks:
             shutil.copytree(EXAMPLES / name, folder / name, ignore=shutil.ignore_patterns(".venv", "node_modules"))
             need(len(next((folder / name).glob("backend.*")).read_text().splitlines()) < 100, f"{name}: the example has 100 lines or more")
-            run_backend(cluster, commands, folder / name)
+            run_backend(cluster, follower, commands, folder / name)
         mypy = [sys.executable, "-m", "mypy", "--strict", "--follow-imports=silent", "--python-executable=.venv/bin/python", "backend.py"]
         return subprocess.run(mypy, cwd=folder / "python", check=False).returncode
     finally:

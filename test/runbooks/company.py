@@ -103,9 +103,12 @@ class Company:
             f"repo config set team/tool transfer.hideRefs {HIDDEN.rstrip('/')}",
             "repo consumer create team/art indexer",
             "quota set team/ --total 500g",
-            f"webhook add ci {cluster.other_server}/hook --scope empty",
+            f"webhook add ci {cluster.other_server}/hook --scope empty --feed",
+            "user create backend --robot --no-token",
+            "token create job --user backend --scope team/ --refs 'refs/heads/job/*'",
         ]:
             cluster.shell(f"quorate {command}")
+        cluster.shell("openssl genpkey -quiet -algorithm RSA | openssl pkey -pubout | quorate signing-key add backend - --robot backend")
         self.advance_mirror_source()
         cluster.shell(f"quorate mirror add vendor/library old --from {cluster.other_server}/{self['vendor/library'].folder.name}")
         cluster.shell(f"quorate mirror add team/old public --to {cluster.other_server}/{self.mirror_target.name}")

@@ -15,11 +15,15 @@ RESERVED_NAME, PREPARED_NAME = "team/gone", "team/planned"
 # Lists of the API, and the members of their items that no runbook may change. None stands for all.
 SETTINGS = {
     "/users": ("users", ["name", "administrator", "groups", "suspended"]),
+    "/users/backend/tokens": ("tokens", ["name", "scope", "refs"]),
+    "/signing-keys": ("signing_keys", None),
+    "/events?scope=team/gone": ("events", None),
+    "/repositories?prefix=empty": ("repositories", ["name", "created_unix"]),
     "/groups": ("groups", None),
     "/grants": ("grants", None),
     "/rules?scope=team/": ("config", None),
     "/quotas": ("quotas", ["scope", "total_bytes"]),
-    "/webhooks": ("webhooks", ["name", "url", "scope"]),
+    "/webhooks": ("webhooks", ["name", "url", "scope", "feed"]),
     "/mirrors": ("mirrors", ["repository", "name", "url", "every_seconds"]),
     "/repositories/team/tool/config": ("config", None),
     "/repositories/team/art/consumers": ("consumers", ["name"]),

@@ -65,6 +65,7 @@ def access(case):
             yield from [kind] * len(get(case, f"/users/$id/{kind}s")[f"{kind}s"])
     for kind in ("group", "grant", "webhook", "hook"):
         yield from [kind] * len(listed(case, f"{kind}s"))
+    yield from ("signing key" for key in get(case, "/signing-keys")["signing_keys"] if key["name"] == case.id)
     yield from ("webhook with a header" for webhook in listed(case, "webhooks") if webhook["has_authorization"])
 
 

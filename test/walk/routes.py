@@ -25,6 +25,11 @@ NODE = API + "/cluster/nodes/{node}"
 MOVES_MAIN = ["+write refs/heads/main"]
 SLOW_SIZES = {"100 kB": 100_000, "1 MB": 1_000_000, "10 MB": 10_000_000}
 COPIES = [f"+new with {len(content.REFS)} references"]
+PUBLIC_KEY = """-----BEGIN PUBLIC KEY-----
+MFkwEwYHKoZIzj0CAQYIKoZIzj0DAQcDQgAEXArHq6/h//GYO1yLbgkgIdRrDLMd
+keQt3h32KiwNalaPdj2o5/UF8EKAzuTrPEDXymW/cu5bbQiPvhBh1DI5pg==
+-----END PUBLIC KEY-----
+"""
 
 
 def make(kind, row, expected, body, options):
@@ -145,6 +150,8 @@ ADD_CONSUMER = route(f"POST {REPOSITORY}/consumers", {"name": "$id"})
 ARCHIVE = route(f"POST {REPOSITORY}/archive", {})
 ADD_USER = remember("token", route(f"POST {API}/users", {"name": "$id", "token": "$id"}), "token")
 USE_TOKEN = route(f"GET {API}/whoami", headers={"Authorization": "Bearer $token"})
+ADD_ROBOT = route(f"POST {API}/users", {"name": "$id", "robot": True})
+ADD_SIGNING_KEY = route(f"POST {API}/signing-keys", {"name": "$id", "robot": "$id", "key": PUBLIC_KEY})
 ADD_GROUP = route(f"POST {API}/groups", {"name": "$id-group"})
 MEMBER = API + "/groups/{group}/members/{user}"
 ADD_MEMBER = route(f"PUT {MEMBER}", group="$id-group")
@@ -226,6 +233,7 @@ CONTENTS = [
 
 REPOSITORIES = [
     server_read(f"GET {API}/repositories", "$id"),
+    server_read(f"GET {API}/repositories", "$id", query="prefix=$repository&limit=5", variant="prefix"),
     catalog_write(f"POST {API}/repositories", ["+new with 0 references"], {"name": "$new"}),
     catalog_write(f"POST {API}/repositories", ["+new with 0 references"], {"name": "$new", "reuse_name": True}, variant="reuse_name"),
     read(f"GET {REPOSITORY}", "$main", query="refs=100"),
@@ -260,6 +268,7 @@ REPOSITORIES = [
     read(f"POST {REPOSITORY}/fsck", '"damages":0', {}, is_job=True),
     read(f"POST {REPOSITORY}/archive", '"lsn"', {}, is_job=True),
     write(f"POST {REPOSITORY}/fork", COPIES, {"name": "$new"}, at=At.CATALOG),
+    write(f"POST {REPOSITORY}/fork", ["+new with 1 references"], {"name": "$new", "history": False}, at=At.CATALOG, variant="no history"),
     write(f"POST {REPOSITORY}/rename", [*COPIES, "-repository"], {"name": "$new"}, at=At.CATALOG, audit="repository renamed"),
     write(f"POST {REPOSITORY}/restore", COPIES, {"from": "$repository"}, repository="$new", prepare=[ARCHIVE], at=At.CATALOG),
 ]
@@ -296,6 +305,11 @@ ACCESS = [
     server_read(f"GET {USER}/keys", "ssh-ed25519", prepare=[ADD_USER, add_key]),
     access_write(f"POST {USER}/keys", ["+key"], send=add_key, prepare=[ADD_USER]),
     access_write(f"DELETE {USER}/keys/{{key}}", ["-key"], prepare=[ADD_USER, add_key]),
+    access_write(f"POST {USER}/tokens", ["+token"], {"name": "second", "refs": ["refs/heads/a/*"]}, prepare=[ADD_USER], variant="refs"),
+    server_read(f"GET {API}/signing-keys", "$id", prepare=[ADD_ROBOT, ADD_SIGNING_KEY]),
+    access_write(f"POST {API}/signing-keys", ["+signing key"], send=ADD_SIGNING_KEY, prepare=[ADD_ROBOT]),
+    access_write(f"DELETE {API}/signing-keys/{{key}}", ["-signing key"], prepare=[ADD_ROBOT, ADD_SIGNING_KEY]),
+    server_read(f"GET {API}/events", "quota.created", query="scope=$id/", prepare=[SET_QUOTA]),
     server_read(f"GET {API}/groups", "$id-group", prepare=[ADD_GROUP]),
     access_write(f"POST {API}/groups", ["+group"], send=ADD_GROUP),
     access_write(f"DELETE {API}/groups/{{group}}", ["-group"], group="$id-group", prepare=[ADD_GROUP]),

@@ -247,7 +247,8 @@ Result<std::optional<ArchivedRepository>> ParseRepository(const std::string& key
                                           .partition = record.partition,
                                           .format = record.format,
                                           .default_branch = record.default_branch,
-                                          .identity = record.identity});
+                                          .identity = record.identity,
+                                          .creation = record.creation});
 }
 
 namespace {

@@ -51,6 +51,7 @@ struct ArchivedRepository {
   git::ObjectFormat format = git::ObjectFormat::kSha1;
   std::string default_branch{};
   cluster::RepositoryIdentity identity{};
+  cluster::RepositoryCreation creation{};
   // The archive must reach at least this position.
   std::optional<ArchivedPosition> position{};
   // The purged objects, including those that were purged after the moment.

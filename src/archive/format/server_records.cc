@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "access/records.h"
+#include "cluster/meta/event_feed.h"
 
 namespace quorate::archive {
 namespace {
@@ -50,7 +51,7 @@ bool HasHookPosition(std::string_view key, std::string_view value) {
 
 int FormatOfRecord(std::string_view key, std::string_view value) {
   return HasHookPosition(key, value) || key.starts_with(kPurgeListKeys) ||
-                 key.starts_with(kCopyKeys)
+                 key.starts_with(kCopyKeys) || key.starts_with(cluster::kFeedKeys)
              ? kFormatWithRunningTime
              : kManifestFormat;
 }

@@ -805,6 +805,11 @@ Result<bool> ClaimSuspendedRestore(cluster::Repository& repository, const std::s
   return is_claimed;
 }
 
+Status StageRestoreIsRunning(txn::Transaction& transaction) {
+  return transaction.StageKey(std::string(cluster::kRestoreKey), std::nullopt,
+                              std::string(kRestoreIsRunning));
+}
+
 Status CheckIsRestored(const txn::Snapshot& snapshot, const std::string& name) {
   const std::optional<std::string> reason = QUORATE_TRY(FindUnfinishedRestore(snapshot, name));
   return reason ? Status(Error(Code::kConflict, *reason)) : Ok();

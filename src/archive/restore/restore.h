@@ -129,6 +129,8 @@ Status SuspendRestore(cluster::Repository& repository, const std::string& source
 // Returns whether the caller may resume a suspended restore. The source must be the same, and the
 // repository must not have changed since. Only one caller gets true.
 Result<bool> ClaimSuspendedRestore(cluster::Repository& repository, const std::string& source);
+// Closes a new repository to clients, for a restore that refuses pushes.
+Status StageRestoreIsRunning(txn::Transaction& transaction);
 // Fails with kConflict if the restore into the repository `name` is running or unfinished. The
 // repository may then contain purged objects, and objects of an origin.
 Status CheckIsRestored(const txn::Snapshot& snapshot, const std::string& name);

@@ -180,6 +180,15 @@ class RightsComparison {
                         : Verdict();
   }
 
+  Verdict CompareSigningKey(const Key& key) const {
+    const auto before = FindRecord(moment_, key, &access::DecodeSigningKey);
+    const auto after = FindRecord(later_, key, &access::DecodeSigningKey);
+    return !before || (after && after->web_key == before->web_key && after->user == before->user &&
+                       Remains(before->user))
+               ? Verdict()
+               : Gone(fmt::format("signing key {} of {}", key.first, before->user));
+  }
+
   // A new URL may be an intruder's, and the former one may be what was revoked, so neither is restored.
   Verdict CompareWebhook(const Key& key) const {
     const auto before = FindRecord(moment_, key, &access::DecodeWebhook);
@@ -282,6 +291,8 @@ std::optional<Revoked> RightsComparison::Compare(const access::Key& key) const {
       return CompareToken(key);
     case Kind::kSshKey:
       return CompareSshKey(key);
+    case Kind::kSigningKey:
+      return CompareSigningKey(key);
     case Kind::kWebhook:
       return CompareWebhook(key);
     case Kind::kScript:

@@ -16,11 +16,13 @@
 #include "access/renaming.h"
 #include "archive/contents/positions.h"
 #include "archive/contents/purge_records.h"
+#include "archive/restore/empty_fork.h"
 #include "archive/restore/hook_positions.h"
 #include "archive/restore/revocations.h"
 #include "base/catch_exceptions.h"
 #include "base/mutex.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/event_feed.h"
 #include "env/thread.h"
 #include "env/wait.h"
 #include "txn/blocking.h"
@@ -37,22 +39,6 @@ Found FindOpened(cluster::RepositoryManager& repositories, const std::string& na
   return env::Await<Found>([&](auto done) { repositories.Find(name, std::move(done)); });
 }
 
-// It begins with the objects of `origin`, and with no references.
-Status MakeEmptyFork(cluster::RepositoryManager& repositories, const ArchivedRepository& origin,
-                     const ArchivedRepository& fork) {
-  const auto stage_head = [&fork](const txn::Snapshot&,
-                                  const std::shared_ptr<cluster::Repository>& made,
-                                  txn::Transaction& transaction) -> Status {
-    const std::optional<txn::RefValue> head = QUORATE_TRY(transaction.FindHead(made->id()));
-    return head && head->symref == fork.default_branch
-               ? Ok()
-               : transaction.StageHead(
-                     made->id(), {.id = {}, .peeled = std::nullopt, .symref = fork.default_branch});
-  };
-  return repositories.Fork(
-      {.from = origin.name, .to = fork.name, .actor = "quorate", .stage_refs = stage_head});
-}
-
 // Finds what an interrupted restore has made.
 Found FindOrCreate(cluster::RepositoryManager& repositories, const ArchivedRepository& archived,
                    const ArchivedRepository* origin) {
@@ -60,14 +46,22 @@ Found FindOrCreate(cluster::RepositoryManager& repositories, const ArchivedRepos
   if (found || found.error().code() != Code::kNotFound) {
     return found;
   }
-  if (origin != nullptr && MakeEmptyFork(repositories, *origin, archived)) {
+  const auto creation =
+      archived.creation.unix_seconds == 0 ? std::nullopt : std::optional(archived.creation);
+  if (origin != nullptr && MakeEmptyFork(repositories, archived, /*refuses_pushes=*/false,
+                                         {.from = origin->name,
+                                          .to = archived.name,
+                                          .actor = "quorate",
+                                          .stage_refs = {},
+                                          .creation = creation})) {
     return FindOpened(repositories, archived.name);
   }
   return env::Await<Found>([&](auto done) {
     repositories.Create({.name = archived.name,
                          .format = archived.format,
                          .default_branch = archived.default_branch,
-                         .takes_settings = true},
+                         .takes_settings = true,
+                         .creation = creation},
                         std::move(done));
   });
 }
@@ -203,9 +197,9 @@ class ServerRestorer {
 
   Result<Restored> CreateAndFill(const ArchivedRepository& archived) {
     const auto origin = done_.find(OriginOf(archived));
-    // Without changes, a fork would keep objects that are not its own.
-    const bool shares = origin != done_.end() && origin->second->format == archived.format &&
-                        !QUORATE_TRY(FindTimeline(files_, archived, options_.until)).empty();
+    const bool shares =
+        origin != done_.end() &&
+        QUORATE_TRY(MayShareWithOrigin(files_, archived, origin->second->format, options_.until));
     const auto repository = QUORATE_TRY(
         FindOrCreate(node_.repositories(), archived, shares ? origin->second : nullptr));
     const Found source =
@@ -345,9 +339,10 @@ Status RestoreAccess(const ServerState& server, const cluster::Metadata& metadat
                      std::int64_t now_unix_micros, const std::vector<RepeatedMove>& moves) {
   KeyValues values;
   // An interrupted attempt may have moved settings, or written keys that the archive has lost since.
+  // The repositories that the restore has created are not new to a reader of the feed.
   const txn::Snapshot before = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
   QUORATE_TRY(before.ForEachKey("", [&values](std::string_view key, std::string_view) {
-    if (access::ParseKey(key)) {
+    if (access::ParseKey(key) || key.starts_with(cluster::kFeedKeys)) {
       values[std::string(key)] = std::nullopt;
     }
     return true;
@@ -363,6 +358,11 @@ Status RestoreAccess(const ServerState& server, const cluster::Metadata& metadat
       values[key] = std::move(value);
     }
   }
+  for (const auto& [key, value] : server.records) {
+    if (key.starts_with(cluster::kFeedKeys) && !key.starts_with(cluster::kHeldEventKeys)) {
+      values[key] = value;
+    }
+  }
   while (!values.empty()) {
     KeyValues some;
     while (some.size() < kKeysAtOnce && !values.empty()) {
@@ -370,6 +370,7 @@ Status RestoreAccess(const ServerState& server, const cluster::Metadata& metadat
     }
     QUORATE_TRY(CommitKeys(metadata.meta, some, {}));
   }
+  QUORATE_TRY(metadata.events.Publish({.type = "feed.restored"}));
   return MoveSettings(metadata, moves);
 }
 

@@ -20,6 +20,7 @@ class AccessCommands {
   void AddGrant();
   void AddToken();
   void AddKey();
+  void AddSigningKey();
   void AddWhoAmI();
 
  private:
@@ -115,8 +116,14 @@ void AccessCommands::AddToken() {
           "Limit the token to read or write. The default, admin, leaves it all rights of its user.")
       ->check(CLI::IsMember({"read", "write", "admin"}));
   create->add_option("--scope", arguments_.scope, kScopeHelp);
+  create
+      ->add_option("--refs", arguments_.refs,
+                   "Let it write only the references with this pattern, such as "
+                   "'refs/heads/agent/*'. It may be repeated, and implies the level write.")
+      ->type_name("PATTERN")
+      ->allow_extra_args(false);
   create->add_option("--expires", arguments_.expires,
-                     "Its lifetime, such as 90d or 12h (default: unlimited).");
+                     "Its lifetime, such as 90d, 12h or 10m (default: unlimited).");
   CLI::App* list = add_user(Add(token, "list", "List tokens, without their secrets.", TokenList));
   list->add_flag("--json", arguments_.json, "Print JSON.");
   add_user(Add(token, "revoke", "Revoke a token on all nodes.", TokenRevoke))
@@ -140,6 +147,21 @@ void AccessCommands::AddKey() {
   }
 }
 
+void AccessCommands::AddSigningKey() {
+  CLI::App& key = Parent("signing-key", "Manage the keys with which backends sign tokens.");
+  CLI::App* add = Add(key, "add", "Let a key sign tokens for a robot.", SigningKeyAdd);
+  add->add_option("NAME", arguments_.key, "The name that its tokens have as \"kid\".")->required();
+  add->add_option("FILE", arguments_.key_file,
+                  "The public key in PEM, RSA or EC P-256; - reads standard input.")
+      ->required();
+  add->add_option("--robot", arguments_.user, "The robot whose rights the tokens have at most.")
+      ->required();
+  AddList(key, "List signing keys.", SigningKeyList);
+  Add(key, "remove", "Remove a signing key, which revokes its tokens.", SigningKeyRemove)
+      ->add_option("NAME", arguments_.key)
+      ->required();
+}
+
 void AccessCommands::AddWhoAmI() {
   Add(line_.app(), "whoami", "Show your user, your rights, and where you may create repositories.",
       WhoAmI)
@@ -155,6 +177,7 @@ void AddAccessCommands(CommandLine& line) {
   commands.AddGrant();
   commands.AddToken();
   commands.AddKey();
+  commands.AddSigningKey();
   commands.AddWhoAmI();
 }
 

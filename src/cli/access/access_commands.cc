@@ -12,6 +12,7 @@
 #include "base/shell_word.h"
 #include "base/time_span.h"
 #include "cli/common/answers.h"
+#include "cli/common/secret_input.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -30,7 +31,7 @@ Result<std::int64_t> ExpiryOf(const std::string& text) {
     return 0;
   }
   const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return (now + QUORATE_TRY(ParseTimeSpan(text))) / std::chrono::seconds(1);
+  return (now + QUORATE_TRY(ParseShortTimeSpan(text))) / std::chrono::seconds(1);
 }
 
 // Nodes that were away still accept what was taken back.
@@ -63,6 +64,11 @@ void PrintEarlierExpiry(const Json& token, std::int64_t wanted) {
 // For the end of a row of a user, a token or a key.
 std::string_view SuspensionNote(const Json& item) {
   return item.value("suspended", false) ? " (suspended)" : "";
+}
+
+// For the end of a line about a token.
+std::string RefLimitsNote(const Json& token) {
+  return token.value("refs", Json()).is_array() ? " (writes only " + List(token, "refs") + ")" : "";
 }
 
 // Empty if the key never expires.
@@ -152,8 +158,8 @@ void PrintOwnRights(const Json& caller) {
     PrintOwnGrants(caller["grants"]);
   }
   if (has_limits) {
-    Print("This token allows at most {} on {}\n", Text(caller["token_limits"], "level"),
-          Text(caller["token_limits"], "scope"));
+    Print("This token allows at most {} on {}{}\n", Text(caller["token_limits"], "level"),
+          Text(caller["token_limits"], "scope"), RefLimitsNote(caller["token_limits"]));
   }
   const std::string places = List(caller, "may_create");
   if (caller.value("may_create", Json()).empty()) {
@@ -322,6 +328,9 @@ Status TokenCreate(ApiClient& client, const AccessArguments& arguments) {
   if (!arguments.scope.empty()) {
     request["scope"] = arguments.scope;
   }
+  if (!arguments.refs.empty()) {
+    request["refs"] = arguments.refs;
+  }
   const std::int64_t expires = QUORATE_TRY(ExpiryOf(arguments.expires));
   if (expires > 0) {
     request["expires_unix"] = expires;
@@ -346,9 +355,9 @@ Status TokenList(ApiClient& client, const AccessArguments& arguments) {
   };
   Print("{:<24} {:<6} {:<24} {:<11} {}\n", "TOKEN", "LIMIT", "WHERE", "EXPIRES", "LAST USED");
   for (const Json& token : document.value("tokens", Json::array())) {
-    Print("{:<24} {:<6} {:<24} {:<11} {}{}\n", Text(token, "name"), Text(token, "level"),
+    Print("{:<24} {:<6} {:<24} {:<11} {}{}{}\n", Text(token, "name"), Text(token, "level"),
           Text(token, "scope"), day(token, "expires_unix"), day(token, "last_used_unix"),
-          SuspensionNote(token));
+          RefLimitsNote(token), SuspensionNote(token));
   }
   return Ok();
 }
@@ -400,6 +409,43 @@ Status KeyRemove(ApiClient& client, const AccessArguments& arguments) {
   const Json answer =
       QUORATE_TRY(Ask(client, "DELETE", UserPath(user) + "/keys/" + PercentEncode(arguments.key)));
   Print("removed {} of {}\n", arguments.key, user);
+  WarnOfOthers(answer);
+  return Ok();
+}
+
+Status SigningKeyAdd(ApiClient& client, const AccessArguments& arguments) {
+  const std::string key = KeyFileText(QUORATE_TRY(ReadSecretFile(arguments.key_file)));
+  if (key.contains("PRIVATE KEY")) {  // It must not leave this machine.
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("{0} is a private key. `openssl pkey -pubout -in {0}` prints its public one",
+                    ShellWord(arguments.key_file)));
+  }
+  const Json request = {{"name", arguments.key}, {"robot", arguments.user}, {"key", key}};
+  const Json added = QUORATE_TRY(Ask(client, "POST", "/api/v1/signing-keys",
+                                     request.dump(-1, ' ', false, Json::error_handler_t::replace)));
+  Print("tokens that this key signs, with \"kid\": \"{}\", act for {}\n", Text(added, "name"),
+        Text(added, "robot"));
+  return Ok();
+}
+
+Status SigningKeyList(ApiClient& client, const AccessArguments& arguments) {
+  const Json document = QUORATE_TRY(Ask(client, "GET", "/api/v1/signing-keys"));
+  if (arguments.json) {
+    PrintJson(document);
+    return Ok();
+  }
+  Print("{:<24} {:<24} {}\n", "KEY", "ROBOT", "FINGERPRINT");
+  for (const Json& key : document.value("signing_keys", Json::array())) {
+    Print("{:<24} {:<24} {}\n", Text(key, "name"), Text(key, "robot"), Text(key, "fingerprint"));
+  }
+  return Ok();
+}
+
+Status SigningKeyRemove(ApiClient& client, const AccessArguments& arguments) {
+  const Json answer =
+      QUORATE_TRY(Ask(client, "DELETE", "/api/v1/signing-keys/" + PercentEncode(arguments.key)));
+  Print("removed {}, and so revoked all its tokens\n", arguments.key);
   WarnOfOthers(answer);
   return Ok();
 }

@@ -1,4 +1,4 @@
-// The commands `quorate user`, `group`, `grant`, `token`, `key` and `whoami`. They call the API of a running
+// The commands `quorate user`, `group`, `grant`, `token`, `key`, `signing-key` and `whoami`. They call the API of a running
 // server.
 //
 // Each prints its result on standard output, or returns the error.
@@ -19,6 +19,7 @@ struct AccessArguments {
   std::string subject;
   std::string level;
   std::string scope;
+  std::vector<std::string> refs;
   std::string token;    // Its name.
   std::string expires;  // "90d"; empty: never.
   std::string key;      // Its name.
@@ -54,6 +55,10 @@ Status TokenRevoke(ApiClient& client, const AccessArguments& arguments);
 Status KeyAdd(ApiClient& client, const AccessArguments& arguments);
 Status KeyList(ApiClient& client, const AccessArguments& arguments);
 Status KeyRemove(ApiClient& client, const AccessArguments& arguments);
+
+Status SigningKeyAdd(ApiClient& client, const AccessArguments& arguments);
+Status SigningKeyList(ApiClient& client, const AccessArguments& arguments);
+Status SigningKeyRemove(ApiClient& client, const AccessArguments& arguments);
 
 Status WhoAmI(ApiClient& client, const AccessArguments& arguments);
 

@@ -8,6 +8,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/percent.h"
 #include "cli/common/terminal.h"
 
 namespace quorate::cli {
@@ -16,10 +17,10 @@ namespace {
 constexpr int kItemsOfPage = 5000;
 
 Status ReadPages(ApiClient& client, std::string_view path, const char* list,
-                 const ItemVisitor& visit) {
+                 const ItemVisitor& visit, std::string_view filter = "") {
   for (std::uint64_t after = 0;;) {
-    Json page = QUORATE_TRY(
-        Ask(client, "GET", fmt::format("{}?after={}&limit={}", path, after, kItemsOfPage)));
+    Json page = QUORATE_TRY(Ask(
+        client, "GET", fmt::format("{}?after={}&limit={}{}", path, after, kItemsOfPage, filter)));
     for (const Json& item : page[list]) {
       visit(item);
     }
@@ -44,11 +45,12 @@ Status ForEachPartition(ApiClient& client, const ItemVisitor& visit) {
   return ReadPages(client, "/api/v1/cluster", "partitions", visit);
 }
 
-Status ForEachRepository(ApiClient& client, const ItemVisitor& visit) {
+Status ForEachRepository(ApiClient& client, const ItemVisitor& visit, const std::string& prefix) {
   std::multimap<std::string, std::string> by_name;  // A name may be reused between two pages.
   QUORATE_TRY(ReadPages(
       client, "/api/v1/repositories", "repositories",
-      [&by_name](const Json& item) { by_name.emplace(Text(item, "name"), item.dump()); }));
+      [&by_name](const Json& item) { by_name.emplace(Text(item, "name"), item.dump()); },
+      prefix.empty() ? "" : "&prefix=" + PercentEncode(prefix)));
   for (const auto& [name, text] : by_name) {
     visit(Json::parse(text));
   }

@@ -16,7 +16,8 @@ using ItemVisitor = std::function<void(const Json& item)>;
 Status ForEachPartition(ApiClient& client, const ItemVisitor& visit);
 // The repositories that the caller may read, in the order of names. A rename meanwhile hides none. All are read before the
 // first visit, which takes about 200 bytes of memory for each.
-Status ForEachRepository(ApiClient& client, const ItemVisitor& visit);
+Status ForEachRepository(ApiClient& client, const ItemVisitor& visit,
+                         const std::string& prefix = "");
 
 // Like PrintJson(), with the items of `for_each` as the member `list`. After an error the output is no valid JSON.
 Status PrintJsonWithList(Json document, const std::string& list,

@@ -21,6 +21,8 @@ void AddWebhookSettings(CLI::App& command, WebhookArguments& arguments) {
                   "A file with the value of the Authorization header, such as 'Bearer TOKEN'; - "
                   "reads standard input.")
       ->type_name("FILE");
+  command.add_flag("--feed", arguments.feed,
+                   "Also send what `quorate events` lists for its scope.");
   AddOnRefusal(command, arguments.on_refusal, "a 4xx other than 408 and 429");
 }
 
@@ -35,6 +37,7 @@ void AddWebhookSet(CommandLine& line, CLI::App& webhook) {
   AddWebhookSettings(*set, arguments);
   set->add_flag("--no-secret", arguments.no_secret, "Stop signing the requests.")
       ->excludes("--secret");
+  set->add_flag("--no-feed", arguments.no_feed, "Send only pushes.")->excludes("--feed");
   set->add_flag("--no-authorization", arguments.no_authorization,
                 "Stop sending an Authorization header.")
       ->excludes("--authorization-file");
@@ -43,8 +46,8 @@ void AddWebhookSet(CommandLine& line, CLI::App& webhook) {
       "Take over and resume the webhook of a deleted user. Any other change does that too.");
   set->parse_complete_callback([&arguments] {
     if (!arguments.adopt && arguments.url.empty() && arguments.secret.empty() &&
-        arguments.authorization_file.empty() && arguments.on_refusal.empty() &&
-        !arguments.no_secret && !arguments.no_authorization) {
+        arguments.authorization_file.empty() && arguments.on_refusal.empty() && !arguments.feed &&
+        !arguments.no_feed && !arguments.no_secret && !arguments.no_authorization) {
       throw CLI::RequiredError("A setting to change, such as --url,");
     }
   });

@@ -147,12 +147,15 @@ Status WebhookAdd(ApiClient& client, const WebhookArguments& arguments) {
                   {"scope", arguments.scope},
                   {"secret", arguments.secret},
                   {"on_refusal", arguments.on_refusal}};
+  if (arguments.feed) {
+    request["feed"] = true;
+  }
   if (!arguments.authorization_file.empty()) {
     request["authorization"] = QUORATE_TRY(ReadAuthorization(arguments.authorization_file));
   }
   const Json answer = QUORATE_TRY(Ask(client, "POST", kWebhooks, request.dump()));
-  Print("{} is called after each push to {} from now on\n",
-        http_client::HideCredential(arguments.url), arguments.scope);
+  Print("{} is called after each {} {} from now on\n", http_client::HideCredential(arguments.url),
+        arguments.feed ? "push and event in" : "push to", arguments.scope);
   PrintWarning(answer);
   return Ok();
 }
@@ -165,6 +168,9 @@ Status WebhookSet(ApiClient& client, const WebhookArguments& arguments) {
     if (!value.empty()) {
       request[member] = value;
     }
+  }
+  if (arguments.feed || arguments.no_feed) {
+    request["feed"] = arguments.feed;
   }
   if (arguments.no_secret) {
     request["secret"] = nullptr;
@@ -213,6 +219,13 @@ Status WebhookList(ApiClient& client, const WebhookArguments& arguments) {
     if (const std::string reason = WebhookFailureOf(webhook, arguments.repository);
         !reason.empty()) {
       Print("{:<20} {}\n", "", reason);
+    }
+    if (const Json feed = webhook.value("feed_delivery", Json()); feed.is_object()) {
+      Print("{:<20} also gets the feed of events{}\n", "",
+            feed.value("attempts", 0) == 0
+                ? ""
+                : fmt::format(", which failed {} times: {}", Text(feed, "attempts"),
+                              Text(feed, "reason")));
     }
     if (const Json last = webhook.value("last_refused", Json()); last.is_object()) {
       Print("{:<20} {} refused and skipped, the last one of entry {}: {}\n", "",

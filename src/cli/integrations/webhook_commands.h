@@ -23,6 +23,8 @@ struct WebhookArguments {
   std::string on_refusal = "retry";  // Empty: WebhookSet() keeps it.
   std::string repository;
   std::uint64_t from = 0;  // An entry; 0: where it stopped.
+  bool feed = false;
+  bool no_feed = false;
   bool json = false;
 };
 

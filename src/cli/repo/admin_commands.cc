@@ -155,9 +155,9 @@ Status RepoSet(ApiClient& client, const std::string& name, const std::string& de
   return Ok();
 }
 
-Status RepoList(ApiClient& client, bool json) {
-  const auto for_each = [&client](const ItemVisitor& visit) {
-    return ForEachRepository(client, visit);
+Status RepoList(ApiClient& client, const std::string& prefix, bool json) {
+  const auto for_each = [&](const ItemVisitor& visit) {
+    return ForEachRepository(client, visit, prefix);
   };
   const auto print_name = [](const Json& repository) { Print("{}\n", Text(repository, "name")); };
   QUORATE_TRY(json ? PrintJsonWithList(Json::object(), "repositories", for_each)

@@ -24,7 +24,7 @@ Status RepoCreate(ApiClient& client, const RepoCreateArguments& arguments);
 // Changes the default branch, and then the description. An empty one stays as it is.
 Status RepoSet(ApiClient& client, const std::string& name, const std::string& default_branch,
                const std::string& description);
-Status RepoList(ApiClient& client, bool json);
+Status RepoList(ApiClient& client, const std::string& prefix, bool json);
 Status RepoInfo(ApiClient& client, const std::string& name, bool json);
 Status RepoDelete(ApiClient& client, const std::string& name, bool force, bool without_archive);
 

@@ -29,6 +29,8 @@ struct RepoArguments {
   std::string description;
   std::string prune;
   std::string fork;
+  std::string revision;
+  bool drops_history = false;
   bool force = false;
   bool without_archive = false;
   bool unshare = false;
@@ -123,9 +125,11 @@ void AddRepoImport(CommandLine& line, CLI::App& repo) {
 
 void AddRepoListAndInfo(CommandLine& line, CLI::App& repo) {
   auto& arguments = line.NewArguments<RepoArguments>();
-  CLI::App* list =
-      line.AddClientCommand(repo, "list", "List repositories.",
-                            [&arguments](ApiClient& c) { return RepoList(c, arguments.json); });
+  CLI::App* list = line.AddClientCommand(
+      repo, "list", "List repositories.",
+      [&arguments](ApiClient& c) { return RepoList(c, arguments.name, arguments.json); });
+  list->add_option("PREFIX", arguments.name,
+                   "List only the names that begin with this, such as 'team/'.");
   list->add_flag("--json", arguments.json, "Print JSON.");
 
   CLI::App* info = line.AddClientCommand(
@@ -206,13 +210,19 @@ void AddRepoStorage(CommandLine& line, CLI::App& repo) {
       repo, "archive", "Write a full copy of a repository to the archive.",
       [&arguments](ApiClient& c) { return RepoArchive(c, arguments.name, arguments.json); });
   const auto make_fork = [&arguments](ApiClient& c) {
-    return RepoFork(c, arguments.name, arguments.fork, arguments.reuses_name);
+    return RepoFork(c, arguments.name, arguments.fork, arguments.reuses_name, arguments.revision,
+                    arguments.drops_history);
   };
   CLI::App* fork = line.AddClientCommand(repo, "fork", "Create a fork of a repository.", make_fork);
   // A fork takes dozens of syncs and round trips, and the server is silent meanwhile.
   fork->callback([&line, make_fork] { line.ChooseClient(make_fork, std::chrono::minutes(10)); });
   fork->add_option("NAME", arguments.name)->required();
   fork->add_option("NEW", arguments.fork)->required()->check(AcceptedBy(git::CheckRepositoryName));
+  fork->add_option("--rev", arguments.revision,
+                   "Give the fork only its default branch, at this commit, branch or tag.")
+      ->type_name("REVISION");
+  fork->add_flag("--no-history", arguments.drops_history,
+                 "Begin with one new commit that has the files of --rev, or of HEAD.");
   fork->add_flag("--reuse-name", arguments.reuses_name, kReuseNameHelp);
   CLI::App* fsck = line.AddClientCommand(
       repo, "fsck",

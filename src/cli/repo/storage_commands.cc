@@ -83,14 +83,21 @@ std::string AdviseOnDamage(const CheckedNodes& nodes) {
 }  // namespace
 
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork,
-                bool reuses_name) {
+                bool reuses_name, const std::string& revision, bool drops_history) {
   Json request = {{"name", fork}};
   if (reuses_name) {  // Release 0.4.0 refuses the member.
     request["reuse_name"] = true;
   }
+  if (!revision.empty()) {
+    request["rev"] = revision;
+  }
+  if (drops_history) {
+    request["history"] = false;
+  }
   const std::string target = RepositoryApiPath(name, "fork");
   const Json answer = QUORATE_TRY(Ask(client, "POST", target, request.dump()));
-  Print("{} has what {} has\n", fork, name);
+  Print("{} has {} {} has{}\n", fork, drops_history ? "the files that" : "what", name,
+        revision.empty() ? "" : " at " + revision);
   PrintWarning(answer);
   return Ok();
 }

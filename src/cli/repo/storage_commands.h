@@ -14,8 +14,9 @@ namespace quorate::cli {
 Status RepoGc(ApiClient& client, const std::string& name, const std::string& prune,
               bool without_archive, bool unshare, bool lfs_without_pointers, bool json);
 Status RepoArchive(ApiClient& client, const std::string& name, bool json);
+// Without `revision`, a fork with history has all branches and tags.
 Status RepoFork(ApiClient& client, const std::string& name, const std::string& fork,
-                bool reuses_name);
+                bool reuses_name, const std::string& revision, bool drops_history);
 // Damage is an error, too.
 Status RepoFsck(ApiClient& client, const std::string& name, bool json);
 

@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "access/events.h"
 #include "base/digest.h"
 #include "base/ids.h"
 #include "base/result.h"
@@ -85,6 +86,12 @@ struct CreateRepositoryOptions {
   // such a repository must finish it or give it up (CatalogRecord::origin).
   PartitionId origin{};
   Lsn origin_at{};  // See RepositoryIdentity::forked_at.
+  // For the event. `source` is the origin of a fork, or the archived name of a restored repository.
+  access::Author author{};
+  std::string source{};
+  bool is_restored = false;
+  // A time of 0 stands for now. Without a value, the time stays unknown.
+  std::optional<RepositoryCreation> creation = RepositoryCreation();
 };
 
 // ForkOptions describes what a fork takes over from its origin, and which user makes it.
@@ -109,6 +116,9 @@ struct ForkOptions {
   bool reuses_name = false;
   bool takes_settings = false;
   std::stop_token cancelled{};
+  access::Author author{};      // For the event.
+  std::string restored_from{};  // The archived name, if a restore goes on to fill the fork.
+  std::optional<RepositoryCreation> creation = RepositoryCreation();
 };
 
 struct PurgeReport {
@@ -152,6 +162,7 @@ struct RepositoryDescription {
   PartitionId partition;
   git::ObjectFormat format;
   RepositoryIdentity identity{};
+  std::int64_t created_unix = 0;  // 0: unknown.
 };
 
 // LedRepository names a repository whose group this node leads, and the newest entry that the node

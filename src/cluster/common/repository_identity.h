@@ -29,4 +29,12 @@ struct RepositoryIdentity {
   friend bool operator==(const RepositoryIdentity&, const RepositoryIdentity&) = default;
 };
 
+// The catalog stores it from cluster version 7 on.
+struct RepositoryCreation {
+  std::int64_t unix_seconds = 0;  // 0: unknown.
+  std::string transaction{};      // The 16 bytes by which a client has named it, if any.
+
+  friend bool operator==(const RepositoryCreation&, const RepositoryCreation&) = default;
+};
+
 }  // namespace quorate::cluster

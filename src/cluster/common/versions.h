@@ -17,6 +17,9 @@ inline constexpr std::uint32_t kVersionOfPurgedIds   = 7;  // A repository remem
 inline constexpr std::uint32_t kVersionOfEventStarts = 7;  // A webhook starts at a position of the log, and its positions are archived.
 inline constexpr std::uint32_t kVersionOfSuspensions = 7;  // Suspended credentials; SSH keys that expire.
 inline constexpr std::uint32_t kVersionOfSigners     = 7;  // pushRule.signed = verified, and pushRule.signers.
+inline constexpr std::uint32_t kVersionOfNarrowTokens = 7;  // Tokens with patterns of references; signing keys.
+inline constexpr std::uint32_t kVersionOfEventFeed   = 7;  // Stamped keys, and the events in them.
+inline constexpr std::uint32_t kVersionOfCreations   = 7;  // The catalog has the time and the id of a creation.
 // clang-format on
 
 // `quorate cluster status` lists each Protection as waiting until the cluster version has risen to
@@ -32,6 +35,7 @@ inline constexpr auto kProtections = std::to_array<Protection>({
     {kVersionOfEventStarts, "a restore sends the events that were waiting"},
     {kVersionOfSuspensions, "a person whom the provider refuses loses tokens and keys"},
     {kVersionOfSuspensions, "an SSH key expires with the token that added it"},
+    {kVersionOfEventFeed, "the feed of events records who has changed what"},
 });
 
 }  // namespace quorate::cluster

@@ -33,6 +33,7 @@
 #include "cluster/housekeeping/upkeep_sweep.h"
 #include "cluster/meta/catalog.h"
 #include "cluster/meta/cluster_version.h"
+#include "cluster/meta/event_feed.h"
 #include "cluster/meta/key_watch.h"
 #include "cluster/meta/running_time.h"
 #include "cluster/meta/upgrade_finalizer.h"
@@ -207,6 +208,7 @@ class Node::Impl {
   std::unique_ptr<Catalog> catalog_;
   std::unique_ptr<GroupCensus> census_;
   std::unique_ptr<KeyWatches> key_watches_;
+  std::unique_ptr<EventFeed> feed_;
   std::unique_ptr<UnsyncedPartitions> unsynced_;
   std::unique_ptr<ObjectSyncer> syncer_;
   std::unique_ptr<Housekeeping> housekeeping_;

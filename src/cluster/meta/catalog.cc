@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/meta/descriptors.h"
+#include "cluster/meta/event_feed.h"
 #include "cluster/meta/interim_name.h"
 #include "cluster/meta/other_spellings.h"
 #include "txn/run_transaction.h"
@@ -89,6 +90,28 @@ Result<std::uint64_t> CountOtherRepositories(txn::Transaction& transaction, std:
         return true;
       }));
   return count;
+}
+
+// A hidden repository may never appear, and the successor of one with another object format is not new.
+Status StageEventOfCreation(const EventFeed& events, txn::Transaction& transaction,
+                            const std::string& name, const CatalogRecord& record,
+                            const NameRules& rules) {
+  const bool is_fork = record.identity.forked_from != PartitionId{};
+  const access::Event event{.type = "repository.created",
+                            .author = rules.author,
+                            .scope = name,
+                            .source = rules.source,
+                            .partition = record.partition,
+                            .details = fmt::format(R"({{"object_format":"{}","by":"{}"}})",
+                                                   git::FormatName(record.format),
+                                                   rules.is_restored ? "restore"
+                                                   : is_fork         ? "fork"
+                                                                     : "creation")};
+  if (!NameToTakeOver(name, record).empty()) {
+    return Ok();
+  }
+  return record.is_unfinished_fork() ? events.StageHeld(transaction, record.partition, event)
+                                     : events.Stage(transaction, event);
 }
 
 }  // namespace
@@ -189,8 +212,9 @@ Status StageNewName(txn::Transaction& transaction, PartitionId partition, const 
   return transaction.StageKey(NameKey(to), std::nullopt, record.Encode());
 }
 
-Status Catalog::Load(txn::TransactionManager& meta) {
+Status Catalog::Load(txn::TransactionManager& meta, const EventFeed& events) {
   meta_ = &meta;
+  events_ = &events;
   const txn::Snapshot snapshot = QUORATE_TRY(meta.LocalSnapshot());
   const auto stored = QUORATE_TRY(ReadCatalog(snapshot));
   std::vector<txn::KeyUpdate> others = {
@@ -457,10 +481,22 @@ std::vector<std::pair<std::string, CatalogRecord>> Catalog::List() const {
   return {records_.begin(), records_.end()};
 }
 
-std::vector<PartitionId> Catalog::ListPartitionsAfter(PartitionId partition,
-                                                      std::size_t count) const {
+std::vector<PartitionId> Catalog::ListPartitionsAfter(PartitionId partition, std::size_t count,
+                                                      std::string_view name_prefix) const {
   std::vector<PartitionId> ids;
   const MutexLock lock(mutex_);
+  if (!name_prefix.empty()) {
+    for (auto at = records_.lower_bound(std::string(name_prefix));
+         at != records_.end() && at->first.starts_with(name_prefix); ++at) {
+      if (at->second.partition > partition) {
+        ids.push_back(at->second.partition);
+      }
+    }
+    const auto end = std::ranges::next(ids.begin(), static_cast<std::ptrdiff_t>(count), ids.end());
+    std::ranges::partial_sort(ids, end);
+    ids.erase(end, ids.end());
+    return ids;
+  }
   for (auto at = names_.upper_bound(partition); at != names_.end() && ids.size() < count; ++at) {
     ids.push_back(at->first);
   }
@@ -559,7 +595,7 @@ void Catalog::Reserved(const Status& committed, PartitionId first) {
   }
 }
 
-void Catalog::Add(std::string name, CatalogRecord record, NameRules rules, ChangeDone done) {
+void Catalog::Add(std::string name, CatalogRecord record, const NameRules& rules, ChangeDone done) {
   auto plan = [this, name = std::move(name), record = std::move(record),
                rules](txn::Transaction& transaction) -> Result<Edit> {
     if (Find(name)) {
@@ -571,6 +607,7 @@ void Catalog::Add(std::string name, CatalogRecord record, NameRules rules, Chang
     }
     QUORATE_TRY(rules.refuses_other_case ? CheckNoOtherSpelling(transaction, name) : Ok());
     QUORATE_TRY(CheckRepositoryCount(transaction, name, NameToTakeOver(name, record)));
+    QUORATE_TRY(StageEventOfCreation(*events_, transaction, name, record, rules));
     return Edit{.name = name, .after = record};
   };
   Change(std::move(plan), std::move(done));
@@ -610,6 +647,7 @@ void Catalog::Update(PartitionId partition, Wanted wanted, ChangeDone done) {
       QUORATE_TRY(StageRemovalOfMirrors(transaction, named->first));
     }
     Edit edit{.name = named->first, .before = named->second, .after = std::move(after)};
+    QUORATE_TRY(StageEventOfState(transaction, edit));
     if (!state) {
       QUORATE_TRY(StageRemovalOfFormerNames(transaction, named->first));
       // Until its former names are gone, the name must stay in use here. They would lead to its next repository.
@@ -619,6 +657,29 @@ void Catalog::Update(PartitionId partition, Wanted wanted, ChangeDone done) {
     return edit;
   };
   Change(plan, std::move(done));
+}
+
+// Clients see a repository from when it is no longer hidden until its deletion begins.
+Status Catalog::StageEventOfState(txn::Transaction& transaction, const Edit& edit) const {
+  const auto is_seen = [](const std::optional<CatalogRecord>& record) {
+    return record && record->state != CatalogRecord::State::kDeleting &&
+           !record->is_unfinished_fork();
+  };
+  const bool was_seen = is_seen(edit.before);
+  if (!edit.before || (was_seen && is_seen(edit.after))) {
+    return Ok();
+  }
+  std::optional<access::Event> event =
+      QUORATE_TRY(events_->TakeHeld(transaction, edit.before->partition));
+  if (was_seen && !event) {
+    event = {.type = "repository.deleted"};
+  }
+  if (!event || was_seen == is_seen(edit.after)) {
+    return Ok();
+  }
+  event->scope = edit.name;
+  event->partition = event->partition == PartitionId{} ? edit.before->partition : event->partition;
+  return events_->Stage(transaction, *std::move(event));
 }
 
 // The relatives on both sides of a deleted fork still share files. Concurrent deletions may leave a key too many, which

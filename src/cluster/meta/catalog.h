@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/events.h"
 #include "access/records.h"
 #include "base/callback.h"
 #include "base/ids.h"
@@ -28,6 +29,8 @@
 #include "txn/transaction_manager.h"
 
 namespace quorate::cluster {
+
+class EventFeed;
 
 inline constexpr std::string_view kRepositoryKeyPrefix = access::kCatalogKeyPrefix;
 inline constexpr std::string_view kNextPartitionKey = "next-partition";
@@ -42,6 +45,9 @@ struct NameRules {
   bool reuses_name = false;
   bool takes_settings = false;
   bool refuses_other_case = false;
+  access::Author author{};
+  std::string source{};
+  bool is_restored = false;
 };
 
 // Reads all records from a snapshot of the meta partition, sorted by name. Blocks, and may fail
@@ -101,7 +107,7 @@ class Catalog {
 
   // Reads all records, and must precede the calls below. Blocks. The `done` callbacks of later
   // calls run before `meta` has stopped.
-  Status Load(txn::TransactionManager& meta);
+  Status Load(txn::TransactionManager& meta, const EventFeed& events);
 
   // Finds a record by its present name only.
   std::optional<CatalogRecord> Find(const std::string& name) const;
@@ -121,7 +127,8 @@ class Catalog {
   // Returns all records, sorted by name.
   std::vector<std::pair<std::string, CatalogRecord>> List() const;
   // Returns at most `count` partitions in the order of ids, which a rename does not disturb.
-  std::vector<PartitionId> ListPartitionsAfter(PartitionId partition, std::size_t count) const;
+  std::vector<PartitionId> ListPartitionsAfter(PartitionId partition, std::size_t count,
+                                               std::string_view name_prefix = "") const;
   // Returns the LSN up to which every in-memory copy of the meta partition on this node has the
   // entries.
   Lsn position() const;
@@ -157,7 +164,7 @@ class Catalog {
   //
   // For this method and the next three, `done` runs on the meta partition's strand, or on `strand`
   // if nothing could be staged. They fail like txn::RunTransaction().
-  void Add(std::string name, CatalogRecord record, NameRules rules, ChangeDone done);
+  void Add(std::string name, CatalogRecord record, const NameRules& rules, ChangeDone done);
   // Several nodes may work on one deletion, and the name may change or be reused before the slowest
   // has finished. The next three methods therefore identify a record by its partition.
   //
@@ -194,6 +201,7 @@ class Catalog {
   // `plan` runs on strand_ for each attempt, and may stage other keys.
   void Change(std::function<Result<Edit>(txn::Transaction&)> plan, ChangeDone done);
   void NoteCommitted(const Edit& edit, const txn::CommitOutcome& outcome, ChangeDone done);
+  Status StageEventOfState(txn::Transaction& transaction, const Edit& edit) const;
   Status StageRemovalOfFormerNames(txn::Transaction& transaction, const std::string& name) const;
   // Returns whether it has staged anything.
   Result<bool> StageLinksOfFamily(txn::Transaction& transaction,
@@ -216,6 +224,7 @@ class Catalog {
 
   // Load() sets the next two members.
   txn::TransactionManager* meta_ = nullptr;
+  const EventFeed* events_ = nullptr;
   // The LSN of the snapshot that Load() read.
   Lsn loaded_at_;
   env::Strand& strand_;

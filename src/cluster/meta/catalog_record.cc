@@ -14,14 +14,15 @@ constexpr char kWithMembers = 2;
 constexpr char kWithOrigin = 3;
 constexpr char kWithIdentity = 4;
 constexpr char kWithRenames = 5;
+constexpr char kWithCreation = 6;
 constexpr std::size_t kFixedBytes = 1 + 1 + 1 + 8;  // Version, state, object format, partition.
 
 Error Damaged(std::string_view what) {
   return Error(Code::kCorruption, fmt::format("catalog record: {}", what));
 }
 
-Status TakeRenames(std::string_view& rest, CatalogRecord& record) {
-  if (rest.size() < 8 + 8 || ReadBigEndian64(rest) == 0 ||
+Status TakeRenames(char version, std::string_view& rest, CatalogRecord& record) {
+  if (rest.size() < 8 + 8 || (version == kWithRenames && ReadBigEndian64(rest) == 0) ||
       ReadBigEndian64(rest.substr(8)) > rest.size() - 8 - 8) {
     return Damaged("its first name cannot be read");
   }
@@ -31,14 +32,26 @@ Status TakeRenames(std::string_view& rest, CatalogRecord& record) {
   return Ok();
 }
 
+Status TakeCreation(std::string_view& rest, RepositoryCreation& creation) {
+  const std::size_t size = rest.size() > 8 ? static_cast<std::uint8_t>(rest[8]) : 0;
+  if (rest.size() < 8 + 1 + size || ReadBigEndian64(rest) == 0) {
+    return Damaged("its creation cannot be read");
+  }
+  creation = {.unix_seconds = static_cast<std::int64_t>(ReadBigEndian64(rest)),
+              .transaction = std::string(rest.substr(8 + 1, size))};
+  rest.remove_prefix(8 + 1 + size);
+  return Ok();
+}
+
 }  // namespace
 
 std::string CatalogRecord::Encode() const {
-  const char version = renames != 0            ? kWithRenames
-                       : identity.random != 0  ? kWithIdentity
-                       : is_unfinished_fork()  ? kWithOrigin
-                       : first_members.empty() ? kWithoutMembers
-                                               : kWithMembers;
+  const char version = creation.unix_seconds != 0 ? kWithCreation
+                       : renames != 0             ? kWithRenames
+                       : identity.random != 0     ? kWithIdentity
+                       : is_unfinished_fork()     ? kWithOrigin
+                       : first_members.empty()    ? kWithoutMembers
+                                                  : kWithMembers;
   std::string bytes = {version, static_cast<char>(state), static_cast<char>(format)};
   AppendBigEndian64(bytes, partition.value);
   if (version >= kWithOrigin) {
@@ -50,10 +63,15 @@ std::string CatalogRecord::Encode() const {
     AppendBigEndian64(bytes, identity.forked_from.value);
     AppendBigEndian64(bytes, identity.forked_at.value);
   }
-  if (version == kWithRenames) {
+  if (version >= kWithRenames) {
     AppendBigEndian64(bytes, renames);
     AppendBigEndian64(bytes, identity.first_name.size());
     bytes += identity.first_name;
+  }
+  if (version >= kWithCreation) {
+    AppendBigEndian64(bytes, static_cast<std::uint64_t>(creation.unix_seconds));
+    bytes.push_back(static_cast<char>(creation.transaction.size()));
+    bytes += creation.transaction;
   }
   if (version != kWithoutMembers) {
     bytes.push_back(static_cast<char>(first_members.size()));
@@ -69,7 +87,7 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
   if (bytes.size() < kFixedBytes) {
     return Damaged(fmt::format("{} bytes are too few", bytes.size()));
   }
-  if (bytes[0] < kWithoutMembers || bytes[0] > kWithRenames) {
+  if (bytes[0] < kWithoutMembers || bytes[0] > kWithCreation) {
     return Damaged(fmt::format("format {} is unknown", static_cast<unsigned char>(bytes[0])));
   }
   CatalogRecord record;
@@ -103,9 +121,8 @@ Result<CatalogRecord> CatalogRecord::Decode(std::string_view bytes) {
                        .forked_at = Lsn{ReadBigEndian64(rest.substr(8 + 8))}};
     rest.remove_prefix(8 + 8 + 8);
   }
-  if (bytes[0] == kWithRenames) {
-    QUORATE_TRY(TakeRenames(rest, record));
-  }
+  QUORATE_TRY(bytes[0] >= kWithRenames ? TakeRenames(bytes[0], rest, record) : Ok());
+  QUORATE_TRY(bytes[0] >= kWithCreation ? TakeCreation(rest, record.creation) : Ok());
   if (bytes[0] != kWithoutMembers) {
     const std::size_t count = rest.empty() ? 0 : static_cast<std::uint8_t>(rest[0]);
     if ((count == 0 && bytes[0] == kWithMembers) || rest.size() < 1 + 8 * count) {

@@ -33,6 +33,7 @@ struct CatalogRecord {
   // The number of renames. With it, a record that was renamed and renamed back differs from the one
   // that a slow node expects.
   std::uint64_t renames = 0;
+  RepositoryCreation creation{};
 
   bool is_unfinished_fork() const { return origin != PartitionId{}; }
   // Returns whether a group of several members is creating the repository. Another node may have

@@ -50,6 +50,8 @@ struct RepositoriesOptions {
   // Returns the creation time of the newest webhook or script, in microseconds since 1970. A new
   // repository stores it under kAfterHooksKey, unless it is 0.
   std::function<std::int64_t()> newest_hook{};
+  // Returns whether the cluster version allows CatalogRecord::creation.
+  std::function<bool()> stores_creations = [] { return false; };
   // Called before a replica is opened, and after it was closed.
   std::function<void(PartitionId)> on_changed = [](PartitionId) {};
   // Called before a replica is removed, perhaps with a mutex held.
@@ -254,8 +256,8 @@ class Repositories {
   void StartOpening(std::string name, const CatalogRecord& record, Want want);
   enum class Creation : std::uint8_t { kNew, kResumed };
   bool ReachesMost(const std::vector<ReplicaId>& members) const;
-  void ChooseAgain(const std::string& name, CatalogRecord record, NameRules rules);
-  void AddRecord(const std::string& name, CatalogRecord record, NameRules rules);
+  void ChooseAgain(const std::string& name, CatalogRecord record, const NameRules& rules);
+  void AddRecord(const std::string& name, CatalogRecord record, const NameRules& rules);
   PartitionId SetSlotId(const std::string& name, const Result<PartitionId>& id);
   void EndAdding(const std::string& name);
   void ContinueCreating(std::string name, const CatalogRecord& record, Creation creation);

@@ -144,9 +144,18 @@ void Repositories::Create(CreateRepositoryOptions options, FindDone done) {
       .random = env_.random.Next() | 1,
       .forked_from = options.origin == kMetaPartition ? PartitionId{} : options.origin,
       .forked_at = options.origin_at};
+  if (options.creation && options_.stores_creations()) {
+    record.creation = *std::move(options.creation);
+    if (record.creation.unix_seconds == 0) {
+      record.creation.unix_seconds = std::max<std::int64_t>(env_.wall.NowSeconds(), 1);
+    }
+  }
   const NameRules rules{.reuses_name = options.reuses_name,
                         .takes_settings = options.takes_settings,
-                        .refuses_other_case = options.refuses_other_case};
+                        .refuses_other_case = options.refuses_other_case,
+                        .author = std::move(options.author),
+                        .source = std::move(options.source),
+                        .is_restored = options.is_restored};
   if (!options.members.empty()) {
     std::ranges::transform(options.members, std::back_inserter(record.first_members),
                            FirstReplicaId);
@@ -170,7 +179,8 @@ bool Repositories::ReachesMost(const std::vector<ReplicaId>& members) const {
 }
 
 // A node that is cut off cannot tell which others are lost for good. A group of those would never have a majority.
-void Repositories::ChooseAgain(const std::string& name, CatalogRecord record, NameRules rules) {
+void Repositories::ChooseAgain(const std::string& name, CatalogRecord record,
+                               const NameRules& rules) {
   catalog_.Confirm([this, name, record = std::move(record), rules](Status current) mutable {
     if (!current) {
       const PartitionId placeholder = SetSlotId(name, current.error());
@@ -185,7 +195,8 @@ void Repositories::ChooseAgain(const std::string& name, CatalogRecord record, Na
 }
 
 // The slot has the id of its partition before any caller can find that id in the catalog.
-void Repositories::AddRecord(const std::string& name, CatalogRecord record, NameRules rules) {
+void Repositories::AddRecord(const std::string& name, CatalogRecord record,
+                             const NameRules& rules) {
   catalog_.TakeId([this, name, record = std::move(record),
                    rules](const Result<PartitionId>& id) mutable {
     record.partition = SetSlotId(name, id);

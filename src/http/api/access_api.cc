@@ -10,6 +10,7 @@
 
 #include "access/access_changes.h"
 #include "access/own_rights.h"
+#include "access/ref_limits.h"
 #include "access/ssh_keys.h"
 #include "base/field_error.h"
 #include "cluster/common/versions.h"
@@ -46,11 +47,16 @@ bool IsSuspended(const Request& request, const std::string& user) {
   return request.node().access().FindUser(user).value_or(access::User()).suspended;
 }
 
+Json RefLimitsJson(const std::vector<std::string>& refs) {
+  return refs.empty() ? Json() : Json(refs);
+}
+
 Json TokenJson(const access::Token& token, bool is_suspended) {
   constexpr std::int64_t kDaySeconds = 86'400;
   return {{"name", token.name},
           {"level", access::LevelName(token.level_max)},
           {"scope", token.scope},
+          {"refs", RefLimitsJson(token.refs)},
           {"created_unix", token.created_unix},
           {"expires_unix", TimeJson(std::min(token.expires_unix, access::kExpiryMax))},
           {"last_used_unix", TimeJson(token.used_day * kDaySeconds)},
@@ -135,7 +141,8 @@ Result<Json> ShowCaller(Request& request) {
                  {"create_on_push", request.services.options.create_on_push}};
   if (access::HasLimits(caller)) {
     answer["token_limits"] = {{"level", access::LevelName(caller.level_max)},
-                              {"scope", caller.scope}};
+                              {"scope", caller.scope},
+                              {"refs", RefLimitsJson(caller.refs)}};
   }
   return answer;
 }
@@ -225,16 +232,21 @@ Result<Json> ListTokens(Request& request) {
 }
 
 Result<Json> CreateToken(Request& request) {
-  const auto json =
-      QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "level", "scope", "expires_unix"}));
+  const auto json = QUORATE_TRY(
+      JsonRequest::Parse(request.body, {"name", "level", "scope", "refs", "expires_unix"}));
   access::NewToken token{.user = request.arguments[0]};
   token.name = QUORATE_TRY(NameIn(json));
-  token.level_max = QUORATE_TRY(LevelIn(json, access::Level::kAdmin));
+  const std::optional<std::vector<std::string>> refs = QUORATE_TRY(json.Texts("refs"));
+  token.level_max =
+      QUORATE_TRY(LevelIn(json, refs ? access::Level::kWrite : access::Level::kAdmin));
+  QUORATE_TRY(refs ? access::CheckRefLimits(token.refs = *refs, token.level_max) : Ok());
   token.scope = QUORATE_TRY(
       AboutField("scope", access::ParseScope(QUORATE_TRY(json.Text("scope")).value_or("*"))));
   token.expires_unix = QUORATE_TRY(json.Number("expires_unix")).value_or(0);
   std::string secret;
   const auto make = [&](AccessChanges& changes) -> Status {
+    // A node of 0.4.0 would ignore the patterns.
+    QUORATE_TRY(refs ? request.node().version().Require(cluster::kVersionOfNarrowTokens) : Ok());
     token.expires_unix = changes.ExpiryOf(token.expires_unix);
     secret = QUORATE_TRY(AboutField("name", changes.CreateToken(token), Code::kAlreadyExists));
     return Ok();

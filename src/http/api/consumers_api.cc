@@ -8,9 +8,9 @@
 #include "git/rules/ref_protection.h"
 #include "http/api/lfs_api.h"
 #include "http/common/json_request.h"
+#include "http/common/long_poll.h"
 #include "http/common/text_answers.h"
 #include "http/transport/uri.h"
-#include "net/hop.h"
 #include "service/commands/transact.h"
 #include "txn/changes.h"
 #include "txn/consumer.h"
@@ -21,8 +21,6 @@ namespace {
 
 constexpr std::uint64_t kChangesDefault = 100;
 constexpr std::uint64_t kChangesInAnswerMax = 1000;
-constexpr std::uint64_t kWaitSecondsMax = 60;
-constexpr std::chrono::milliseconds kWaitTick{200};  // Between checks whether to continue waiting.
 
 using Changes = std::vector<txn::CommittedChange>;
 
@@ -87,7 +85,7 @@ Result<std::string> ChangesDocument(const Changes& changes) {
 struct ChangesQuery {
   std::string consumer;
   std::uint64_t limit = kChangesDefault;
-  std::uint64_t wait_seconds = 0;
+  std::chrono::nanoseconds deadline{};
 };
 
 Result<ChangesQuery> ParseChangesQuery(const Request& request) {
@@ -95,7 +93,7 @@ Result<ChangesQuery> ParseChangesQuery(const Request& request) {
   parsed.consumer = FindQueryValue(request.query, "consumer").value_or("");
   QUORATE_TRY(txn::CheckConsumerName(parsed.consumer));
   parsed.limit = QUORATE_TRY(request.QueryNumber("limit", kChangesDefault, 1, kChangesInAnswerMax));
-  parsed.wait_seconds = QUORATE_TRY(request.QueryNumber("wait", 0, 0, kWaitSecondsMax));
+  parsed.deadline = QUORATE_TRY(DeadlineOfLongPoll(request));
   return parsed;
 }
 
@@ -125,31 +123,6 @@ Awaitable<Result<Page>> ReadPage(const Request& request, const ChangesQuery& que
                                              std::move(read));
 }
 
-// Waits until an entry after `seen` is applied. Returns false if the time is over, the client is
-// gone, or the server stops.
-Awaitable<bool> WaitForMore(const service::Services& services, Exchange& exchange,
-                            cluster::Repository& repository, Lsn seen,
-                            std::chrono::nanoseconds deadline) {
-  bool gone = false;
-  const auto watch =
-      exchange.body().finished() ? exchange.WatchGone([&gone] { gone = true; }) : nullptr;
-  std::uint64_t ticket = 0;
-  bool over = false;
-  auto start = [&](Callback<bool> done) {
-    ticket = repository.transactions().WatchApplied(
-        seen, [done = std::move(done)]() mutable { std::move(done)(true); });
-  };
-  std::function<Awaitable<void>()> tick = [&]() -> Awaitable<void> {
-    over = gone || services.stopping.load() || services.deps.clock.Monotonic() >= deadline;
-    if (over) {
-      repository.transactions().EndWatch(ticket);
-    }
-    co_return;
-  };
-  co_await net::AwaitWithTicks<bool>(kWaitTick, std::move(tick), std::move(start));
-  co_return !over && !gone;
-}
-
 Status ChangeConsumer(const Request& request,
                       const std::function<Status(txn::Transaction&)>& stage) {
   QUORATE_TRY(service::Transact(request.services, request.context, service::Action::kConsume,
@@ -170,11 +143,11 @@ Awaitable<Status> ShowChanges(Request& request, Exchange& exchange) {
   if (!parsed) {
     co_return parsed.error();
   }
-  const std::chrono::nanoseconds deadline =
-      services.deps.clock.Monotonic() + std::chrono::seconds(parsed->wait_seconds);
+  const std::chrono::nanoseconds deadline = parsed->deadline;
   Result<Page> page = co_await ReadPage(request, *parsed);
   while (page && page->changes.empty() && services.deps.clock.Monotonic() < deadline) {
-    if (!co_await WaitForMore(services, exchange, *request.repository, page->seen, deadline)) {
+    if (!co_await WaitForEntry(services, exchange, request.repository->transactions(), page->seen,
+                               deadline)) {
       break;
     }
     page = co_await ReadPage(request, *parsed);

@@ -2,6 +2,8 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <limits>
 #include <map>
 #include <optional>
 #include <utility>
@@ -9,12 +11,15 @@
 #include "access/mirrors.h"
 #include "access/renaming.h"
 #include "base/field_error.h"
+#include "cluster/common/no_local_replica.h"
 #include "cluster/disk/replica_size.h"
+#include "env/wait.h"
 #include "git/repository_name.h"
 #include "http/api/storage_api.h"
 #include "http/common/json_request.h"
-#include "service/commands/fork.h"
+#include "http/transport/uri.h"
 #include "service/commands/rename.h"
+#include "service/commands/repeated_creation.h"
 #include "service/commands/repository_commands.h"
 #include "service/commands/transact.h"
 #include "service/letter_case.h"
@@ -22,34 +27,77 @@
 #include "service/route.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::http {
 namespace {
 
 constexpr std::uint64_t kListedRefsMax = 10'000;
 
-Json RepositoryJson(const std::string& name, PartitionId partition, git::ObjectFormat format) {
-  return {
-      {"name", name}, {"partition", partition.value}, {"object_format", git::FormatName(format)}};
+Json RepositoryJson(const cluster::RepositoryDescription& one) {
+  return {{"name", one.name},
+          {"partition", one.partition.value},
+          {"object_format", git::FormatName(one.format)},
+          {"created_unix", one.created_unix == 0 ? Json() : Json(one.created_unix)}};
 }
 
-// `next` is a repository of the page, so it reveals none that the caller may not read.
-Json ListPageOfRepositories(const Request& request, const PageQuery& page) {
-  constexpr std::size_t kListedAtOnce = 1000;
-  Json list = Json::array();
-  for (auto some = request.node().repositories().ListAfter(page.after, kListedAtOnce);
-       !some.empty();
-       some = request.node().repositories().ListAfter(some.back().partition, kListedAtOnce)) {
+Json RepositoryJson(const Request& request, const cluster::Repository& repository) {
+  const auto record = request.node().catalog().Find(repository.partition());
+  return RepositoryJson({.name = repository.name(),
+                         .partition = repository.partition(),
+                         .format = repository.format(),
+                         .created_unix = record ? record->creation.unix_seconds : 0});
+}
+
+// In the order of partitions.
+std::vector<cluster::RepositoryDescription> ListReadable(const Request& request,
+                                                         const PageQuery& page,
+                                                         std::string_view prefix) {
+  constexpr std::size_t kListedAtOnce = 5000;
+  const cluster::RepositoryManager& repositories = request.node().repositories();
+  std::vector<cluster::RepositoryDescription> list;
+  for (auto some = repositories.ListAfter(page.after, kListedAtOnce, prefix); !some.empty();
+       some = repositories.ListAfter(some.back().partition, kListedAtOnce, prefix)) {
     for (const cluster::RepositoryDescription& one : some) {
       if (request.Allows(service::Action::kRead, one.name)) {
-        list.push_back(RepositoryJson(one.name, one.partition, one.format));
+        list.push_back(one);
       }
       if (list.size() == page.limit) {
-        return {{"repositories", std::move(list)}, {"next", one.partition.value}};
+        return list;
       }
     }
   }
-  return {{"repositories", std::move(list)}, {"next", nullptr}};
+  return list;
+}
+
+Status KeepDefaultsOf(const Request& request, const JsonRequest& json,
+                      const cluster::CreateRepositoryOptions& options, cluster::Repository& made) {
+  const service::NamedDefaults named{.branch = options.default_branch == service::kInitialBranch &&
+                                               QUORATE_TRY(json.Text("default_branch")).has_value(),
+                                     .format = options.format == git::ObjectFormat::kSha1 &&
+                                               QUORATE_TRY(json.Text("object_format")).has_value()};
+  return service::KeepNamedDefaults(request.services, request.context, made, named);
+}
+
+// The earlier attempt may have ended before its last step. Only a node with a replica can repeat that.
+Result<Json> RepeatCreation(const Request& request, const JsonRequest& json,
+                            const cluster::CreateRepositoryOptions& options, const Error& exists) {
+  const std::optional<cluster::CatalogRecord> record = QUORATE_TRY(
+      service::FindEarlierCreation(request.node().metadata(), request.context, options.name));
+  if (!record) {
+    return exists;
+  }
+  const auto found = env::Await<Result<service::RepositoryHandle>>([&](cluster::FindDone done) {
+    request.node().repositories().Find(options.name, std::move(done));
+  });
+  if (found || cluster::NoLocalReplicaOf(found.error()) == nullptr) {
+    QUORATE_TRY(found ? KeepDefaultsOf(request, json, options, **found)
+                      : txn::AfterCommit(Status(found.error())));
+  }
+  return RepositoryJson({.name = options.name,
+                         .partition = record->partition,
+                         .format = record->format,
+                         .created_unix = record->creation.unix_seconds});
 }
 
 Result<std::string> RepositoryNameIn(const JsonRequest& json) {
@@ -133,7 +181,7 @@ Status AddLfsFigures(const txn::Snapshot& snapshot, Json& storage) {
 Result<Json> Describe(const Request& request, const service::RepositoryView& view,
                       std::size_t references) {
   cluster::Repository& repository = *request.repository;
-  Json json = RepositoryJson(repository.name(), repository.partition(), repository.format());
+  Json json = RepositoryJson(request, repository);
   json["head"] = RefJson(view.info.head);
   json["ref_version"] = view.info.ref_version.value;
   json["applied"] = view.snapshot.lsn().value;
@@ -196,33 +244,37 @@ Result<Json> ListRepositories(Request& request) {
       return service::ReferFailedRead(request.node(), catalog, "", current.error());
     }
   }
-  if (const std::optional<PageQuery> page = QUORATE_TRY(request.QueryPage())) {
-    return ListPageOfRepositories(request, *page);
+  const std::string prefix = FindQueryValue(request.query, "prefix").value_or("");
+  const std::optional<PageQuery> page = QUORATE_TRY(request.QueryPage());
+  std::vector<cluster::RepositoryDescription> list = ListReadable(
+      request,
+      page.value_or(PageQuery{.after = {}, .limit = std::numeric_limits<std::size_t>::max()}),
+      prefix);
+  Json answer;
+  if (!page) {
+    std::ranges::sort(list, {}, &cluster::RepositoryDescription::name);
   }
-  Json list = Json::array();
-  for (const cluster::RepositoryDescription& one :
-       QUORATE_TRY(request.node().repositories().List())) {
-    if (request.Allows(service::Action::kRead, one.name)) {
-      list.push_back(RepositoryJson(one.name, one.partition, one.format));
-    }
+  answer["repositories"] = ArrayJson(list, [](const auto& one) { return RepositoryJson(one); });
+  if (page) {  // It is a repository of the page, so it reveals none that the caller may not read.
+    answer["next"] = list.size() == page->limit ? Json(list.back().partition.value) : Json();
   }
-  return Json{{"repositories", std::move(list)}};
+  return answer;
 }
 
 Result<Json> PostRepository(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(
       request.body, {"name", "object_format", "default_branch", "replicas", "reuse_name"}));
   const cluster::CreateRepositoryOptions options = QUORATE_TRY(ParseCreate(request, json));
-  const service::RepositoryHandle made =
-      QUORATE_TRY(AboutName(service::CreateRepository(request.services, request.context, options)));
-  request.name = made->name();  // For the access log.
-  const service::NamedDefaults named{.branch = options.default_branch == service::kInitialBranch &&
-                                               QUORATE_TRY(json.Text("default_branch")).has_value(),
-                                     .format = options.format == git::ObjectFormat::kSha1 &&
-                                               QUORATE_TRY(json.Text("object_format")).has_value()};
-  QUORATE_TRY(service::KeepNamedDefaults(request.services, request.context, *made, named));
-  return WithNameWarning(request, request.name,
-                         RepositoryJson(made->name(), made->partition(), made->format()));
+  const Result<service::RepositoryHandle> made =
+      AboutName(service::CreateRepository(request.services, request.context, options));
+  if (!made) {
+    return made.error().code() == Code::kAlreadyExists
+               ? RepeatCreation(request, json, options, made.error())
+               : made.error();
+  }
+  request.name = (*made)->name();  // For the access log.
+  QUORATE_TRY(KeepDefaultsOf(request, json, options, **made));
+  return WithNameWarning(request, request.name, RepositoryJson(request, **made));
 }
 
 Result<Json> ShowRepository(Request& request) {
@@ -239,16 +291,6 @@ Result<Json> ChangeRepository(Request& request) {
                                  request.name));
   QUORATE_TRY(service::SetDefaultBranch(request.services, request.context, repository, branch));
   return Describe(request, QUORATE_TRY(service::ViewAfterCommit(repository)), 0);
-}
-
-Result<Json> PostFork(Request& request) {
-  const auto json = QUORATE_TRY(JsonRequest::Parse(request.body, {"name", "reuse_name"}));
-  const std::string name = QUORATE_TRY(RepositoryNameIn(json));
-  const service::ForkChoices choices{.reuses_name =
-                                         QUORATE_TRY(json.Flag("reuse_name")).value_or(false)};
-  QUORATE_TRY(AboutName(
-      service::Fork(request.services, request.context, *request.repository, name, choices)));
-  return WithNameWarning(request, name, {{"name", name}, {"from", request.name}});
 }
 
 Result<Json> PostRename(Request& request) {

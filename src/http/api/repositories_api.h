@@ -9,7 +9,6 @@ Result<Json> ListRepositories(Request& request);
 Result<Json> PostRepository(Request& request);
 Result<Json> ShowRepository(Request& request);
 Result<Json> ChangeRepository(Request& request);
-Result<Json> PostFork(Request& request);
 Result<Json> PostRename(Request& request);
 Result<Json> RemoveRepository(Request& request);
 

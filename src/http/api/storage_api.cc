@@ -95,8 +95,8 @@ Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& nam
   const service::Services& services = request.services;
   cluster::Repository& repository = *request.repository;
   const bool remembers = request.node().version().in_use() >= cluster::kVersionOfPurgedIds;
-  const auto [report, ids] =
-      QUORATE_TRY(service::Purge(services, repository, named, job.cancelled, job.on_step));
+  const auto [report, ids] = QUORATE_TRY(
+      service::Purge(services, request.context, repository, named, job.cancelled, job.on_step));
   if (!report.removed.still_reached.empty()) {
     Json reached = QUORATE_TRY(ReachedJson(services, repository, report.removed));
     return Json{{"reached", std::move(reached)}};

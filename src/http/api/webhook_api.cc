@@ -17,6 +17,7 @@
 #include "http_client/url.h"
 #include "service/commands/guard_warnings.h"
 #include "service/commands/webhook_commands.h"
+#include "service/events/feed_webhooks.h"
 #include "txn/changes.h"
 
 namespace quorate::http {
@@ -32,9 +33,20 @@ Json WebhookJson(const std::string& name, const access::Webhook& webhook) {
           {"signed", !webhook.secret.empty()},
           {"has_authorization", !webhook.authorization.empty()},
           {"on_refusal", webhook.skips_refused ? "skip" : "retry"},
+          {"feed", !webhook.feed_after.empty()},
           {"created_unix", webhook.created_unix_micros / 1'000'000},
           {"owner", OrNull(access::FindPresentOwner(webhook.owner))},
           {"deleted_owner", OrNull(access::FindDeletedOwner(webhook.owner))}};
+}
+
+Result<Json> FeedDeliveryJson(const Request& request, const std::string& name,
+                              const access::Webhook& webhook) {
+  const service::FeedDelivery state = QUORATE_TRY(
+      service::ReadFeedDelivery(QUORATE_TRY(request.node().meta().LocalSnapshot()), name, webhook));
+  return Json{{"delivered", state.delivered},
+              {"attempts", state.attempts},
+              {"next_unix", state.attempts == 0 ? Json() : Json(state.next_unix)},
+              {"reason", NullIfEmpty(state.reason)}};
 }
 
 // A header cannot begin or end with a blank.
@@ -63,12 +75,13 @@ Result<std::optional<std::string>> SecretChange(const JsonRequest& json, const s
 }
 
 Result<service::WebhookChange> ParseWebhookChange(const std::string& body) {
-  const auto json =
-      QUORATE_TRY(JsonRequest::Parse(body, {"url", "secret", "authorization", "on_refusal"}));
+  const auto json = QUORATE_TRY(
+      JsonRequest::Parse(body, {"url", "secret", "authorization", "on_refusal", "feed"}));
   service::WebhookChange change;
   change.url = QUORATE_TRY(json.Text("url"));
   change.secret = QUORATE_TRY(SecretChange(json, "secret", json.Text("secret")));
   change.authorization = QUORATE_TRY(SecretChange(json, "authorization", AuthorizationIn(json)));
+  change.gets_feed = QUORATE_TRY(json.Flag("feed"));
   if (QUORATE_TRY(json.Text("on_refusal"))) {
     change.skips_refused = QUORATE_TRY(SkipsRefused(json));
   }
@@ -82,6 +95,9 @@ Result<Json> ListWebhooks(Request& request) {
   for (const auto& [name, webhook] : request.node().access().Webhooks()) {
     if (request.Allows(service::Action::kShowSettings, webhook.scope)) {
       list.push_back(WebhookJson(name, webhook));
+      if (!webhook.feed_after.empty()) {
+        list.back()["feed_delivery"] = QUORATE_TRY(FeedDeliveryJson(request, name, webhook));
+      }
     }
   }
   return Json{{"webhooks", std::move(list)}};
@@ -125,7 +141,7 @@ Result<Json> ShowWebhookStates(Request& request) {
 
 Result<Json> PostWebhook(Request& request) {
   const auto json = QUORATE_TRY(JsonRequest::Parse(
-      request.body, {"name", "url", "secret", "authorization", "scope", "on_refusal"}));
+      request.body, {"name", "url", "secret", "authorization", "scope", "on_refusal", "feed"}));
   const std::string name = QUORATE_TRY(json.RequiredText("name"));
   access::Webhook webhook;
   webhook.url = QUORATE_TRY(json.RequiredText("url"));
@@ -133,7 +149,8 @@ Result<Json> PostWebhook(Request& request) {
   webhook.authorization = QUORATE_TRY(AuthorizationIn(json)).value_or("");
   webhook.scope = QUORATE_TRY(json.RequiredText("scope"));
   webhook.skips_refused = QUORATE_TRY(SkipsRefused(json));
-  QUORATE_TRY(service::AddWebhook(request.services, request.context, name, webhook));
+  QUORATE_TRY(service::AddWebhook(request.services, request.context, name, webhook,
+                                  QUORATE_TRY(json.Flag("feed")).value_or(false)));
   Json answer = {{"name", name}};
   const auto of_scope = service::WarningForScope(request.services, request.context,
                                                  QUORATE_TRY(access::ParseScope(webhook.scope)));

@@ -78,7 +78,7 @@ class JsonWrite {
   Awaitable<bool> PassToLeader();
   Awaitable<Result<Json>> WorkHere(Work work);
   Awaitable<void> Answer(const Result<Json>& result);
-  WriteDefaults Defaults() const;
+  WriteDefaults Defaults() const { return DefaultsOfWrite(request_); }
   Json AnswerOf(const service::Written& written) const;
 
   Request& request_;
@@ -209,14 +209,6 @@ Result<Json> JsonWrite::MoveRefs(service::Worker& worker) {
   return AnswerOf(QUORATE_TRY(service::WriteRefs(
       worker, request_.context, request_.repository,
       QUORATE_TRY(ParseRefsRequest(request_.body, request_.repository->format())))));
-}
-
-WriteDefaults JsonWrite::Defaults() const {
-  const std::string& user = request_.context.caller.user;
-  const auto now =
-      std::chrono::duration_cast<std::chrono::seconds>(request_.services.deps.clock.WallUnix());
-  return {.format = request_.repository->format(),
-          .author = {.name = user.empty() ? "Quorate" : user, .seconds = now.count()}};
 }
 
 Json JsonWrite::AnswerOf(const service::Written& written) const {

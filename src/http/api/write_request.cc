@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -87,19 +88,6 @@ Result<query::Identity> PersonIn(const JsonRequest& body, std::string_view membe
       .seconds = seconds,
       .minutes_east =
           QUORATE_TRY(MinutesEastOf(QUORATE_TRY(person->Text("timezone")).value_or("+0000")))};
-}
-
-Result<service::CommitWords> WordsIn(const JsonRequest& body, const WriteDefaults& defaults,
-                                     std::string message) {
-  if (message.empty()) {
-    return BadMember("message", "must not be empty");
-  }
-  const query::Identity author = QUORATE_TRY(PersonIn(body, "author", defaults.author));
-  query::Identity committer = author;
-  committer.seconds = defaults.author.seconds;
-  return service::CommitWords{.author = author,
-                              .committer = QUORATE_TRY(PersonIn(body, "committer", committer)),
-                              .message = std::move(message)};
 }
 
 Result<service::BranchWrite> BranchIn(const JsonRequest& body, git::ObjectFormat format) {
@@ -219,6 +207,27 @@ Result<service::BranchMerge::FastForward> FastForwardIn(const JsonRequest& body)
 }
 
 }  // namespace
+
+WriteDefaults DefaultsOfWrite(const Request& request) {
+  const std::string& user = request.context.caller.user;
+  const auto now =
+      std::chrono::duration_cast<std::chrono::seconds>(request.services.deps.clock.WallUnix());
+  return {.format = request.repository->format(),
+          .author = {.name = user.empty() ? "Quorate" : user, .seconds = now.count()}};
+}
+
+Result<service::CommitWords> WordsIn(const JsonRequest& body, const WriteDefaults& defaults,
+                                     std::string message) {
+  if (message.empty()) {
+    return BadMember("message", "must not be empty");
+  }
+  const query::Identity author = QUORATE_TRY(PersonIn(body, "author", defaults.author));
+  query::Identity committer = author;
+  committer.seconds = defaults.author.seconds;
+  return service::CommitWords{.author = author,
+                              .committer = QUORATE_TRY(PersonIn(body, "committer", committer)),
+                              .message = std::move(message)};
+}
 
 Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string& body,
                                                                const WriteDefaults& defaults) {

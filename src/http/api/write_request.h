@@ -7,6 +7,8 @@
 #include "base/result.h"
 #include "git/object/object_id.h"
 #include "git/protocol/push_request.h"
+#include "http/common/json_request.h"
+#include "http/common/request.h"
 #include "query/write/new_objects.h"
 #include "service/write/branch_changes.h"
 #include "service/write/branch_write.h"
@@ -18,6 +20,11 @@ struct WriteDefaults {
   git::ObjectFormat format;
   query::Identity author;  // The caller, now.
 };
+
+WriteDefaults DefaultsOfWrite(const Request& request);
+// Reads the members "author" and "committer".
+Result<service::CommitWords> WordsIn(const JsonRequest& body, const WriteDefaults& defaults,
+                                     std::string message);
 
 template <class Change>
 struct BranchRequest {

@@ -9,6 +9,8 @@ std::string FormatCaller(const access::Caller& caller) {
                      {"credential", caller.credential},
                      {"level", access::LevelName(caller.level_max)},
                      {"scope", caller.scope},
+                     {"refs", caller.refs},
+                     {"created_unix", caller.created_unix},
                      {"job", caller.is_job},
                      {"ssh", caller.over_ssh},
                      {"expires_unix", caller.expires_unix},
@@ -30,6 +32,8 @@ Result<access::Caller> ParseCaller(std::string_view text) {
     json.at("ssh").get_to(caller.over_ssh);
     json.at("expires_unix").get_to(caller.expires_unix);
     json.at("unrestricted").get_to(caller.unrestricted);
+    caller.refs = json.value("refs", caller.refs);
+    caller.created_unix = json.value("created_unix", caller.created_unix);
     caller.on_socket = json.value("socket", false);
     return caller;
   } catch (const Json::exception& error) {

@@ -11,6 +11,7 @@
 #include "base/host_port.h"
 #include "base/percent.h"
 #include "http/common/forward.h"
+#include "http/common/request_id.h"
 #include "http/transport/uri.h"
 #include "net/side_tasks.h"
 #include "peer/resolver.h"
@@ -31,17 +32,16 @@ constexpr std::uint64_t kWholeBytesMax = 64 << 10;  // Longer answers are stream
 
 // What a server of this kind understands, and what traces a request. The others concern the client's
 // connection, or nobody.
-constexpr std::array<std::string_view, 16> kRequestHeaders = {
-    "Host",         "User-Agent",       "Accept",       "Accept-Encoding",     "Accept-Language",
-    "Content-Type", "Content-Encoding", "Git-Protocol", "Quorate-Transaction", "Traceparent",
-    "Tracestate",   "X-Request-Id",     "Range",        "If-None-Match",       "If-Range",
-    "If-Match"};
+constexpr auto kRequestHeaders = std::to_array<std::string_view>(
+    {"Host", "User-Agent", "Accept", "Accept-Encoding", "Accept-Language", "Content-Type",
+     "Content-Encoding", "Git-Protocol", "Quorate-Transaction", "Traceparent", "Tracestate",
+     "Range", "If-None-Match", "If-Range", "If-Match"});
 
 // ResponseWriter writes the standard ones itself.
 bool IsOfOneHop(std::string_view name) {
-  constexpr std::array<std::string_view, 7> kNames = {
+  constexpr std::array<std::string_view, 8> kNames = {
       "connection", "keep-alive", "transfer-encoding", "content-length",
-      "date",       "server",     kUnderstoodHeader};
+      "date",       "server",     kUnderstoodHeader,   kRequestIdHeader};
   return std::ranges::any_of(
       kNames, [name](std::string_view one) { return EqualsIgnoringCase(one, name); });
 }
@@ -95,6 +95,7 @@ std::string Relay::RenderHead(const std::vector<Header>& added) const {
       text += fmt::format("{}: {}\r\n", name, value);
     }
   }
+  text += fmt::format("{}: {}\r\n", kRequestIdHeader, exchange_.notes().request_id);
   if (chunked_) {
     text += "Transfer-Encoding: chunked\r\n";
   } else if (const std::string_view length = request.Find("content-length"); !length.empty()) {

@@ -66,14 +66,14 @@ Awaitable<std::optional<git::PushRequest>> PeekCommands(Exchange& exchange) {
 
 }  // namespace
 
-Awaitable<Result<service::RepositoryHandle>> CreateForReceivePack(const Frontend& frontend,
-                                                                  Exchange& exchange,
-                                                                  const std::string& name) {
+Awaitable<Result<service::RepositoryHandle>> CreateForReceivePack(
+    const Frontend& frontend, Exchange& exchange, const service::RequestContext& context,
+    const std::string& name) {
   const std::optional<git::PushRequest> request = co_await PeekCommands(exchange);
   if (!request) {
     co_return service::RepositoryHandle();
   }
-  co_return co_await service::CreateUnasked(frontend.services, name, *request);
+  co_return co_await service::CreateUnasked(frontend.services, context, name, *request);
 }
 
 Awaitable<Status> HandleReceivePack(const Frontend& frontend, Exchange& exchange,

@@ -10,9 +10,9 @@
 namespace quorate::http {
 
 // service::CreateUnasked() for a short list of commands. Leaves the body unread, and answers nothing.
-Awaitable<Result<service::RepositoryHandle>> CreateForReceivePack(const Frontend& frontend,
-                                                                  Exchange& exchange,
-                                                                  const std::string& name);
+Awaitable<Result<service::RepositoryHandle>> CreateForReceivePack(
+    const Frontend& frontend, Exchange& exchange, const service::RequestContext& context,
+    const std::string& name);
 
 // `repository` is that of PushTarget: an error refuses the push, in a report that Git shows.
 // Returns an error, and sends nothing, only if the push has lost its replica and can go to another one.

@@ -387,7 +387,7 @@ Awaitable<bool> Connection::ServeOne() {
 }
 
 Awaitable<void> Connection::Handle(Exchange& exchange) {
-  const std::chrono::nanoseconds began = deps_.clock.Monotonic();
+  client_.times().Begin(deps_.clock);
   std::string thrown;
   try {
     co_await handler_(exchange);
@@ -404,7 +404,7 @@ Awaitable<void> Connection::Handle(Exchange& exchange) {
     const Status sent = co_await response.Send(std::move(head), "internal error\n");
     static_cast<void>(sent);  // A client that left needs no answer.
   }
-  LogAccess(exchange, began);
+  LogAccess(exchange);
 }
 
 // Reads the connection up to the next request. Returns false if it must be closed instead.
@@ -457,12 +457,14 @@ void Connection::LogRefusal(const Refusal& refusal) {
                                         {"status", std::uint64_t{refusal.status}}});
 }
 
-void Connection::LogAccess(Exchange& exchange, std::chrono::nanoseconds began) {
+void Connection::LogAccess(Exchange& exchange) {
   const ExchangeNotes& notes = exchange.notes();
   const RequestBody& body = exchange.body();
   const ResponseWriter& response = exchange.response();
-  const auto taken =
-      std::chrono::duration_cast<std::chrono::milliseconds>(deps_.clock.Monotonic() - began);
+  const env::StageTimes& times = client_.times();
+  const auto ms = [](std::chrono::nanoseconds time) {
+    return static_cast<std::uint64_t>(time / std::chrono::milliseconds(1));
+  };
   const std::string method = Printable(exchange.head().sent_method(), 16);
   const std::string target = Printable(exchange.head().target(), 300);
   const std::string agent = Printable(exchange.head().Find("user-agent"), 100);
@@ -476,10 +478,17 @@ void Connection::LogAccess(Exchange& exchange, std::chrono::nanoseconds began) {
                                 {"complete", std::uint64_t{response.finished() ? 1U : 0U}},
                                 {"bytes_in", body.bytes()},
                                 {"bytes_out", response.bytes()},
-                                {"ms", static_cast<std::uint64_t>(taken.count())},
+                                {"ms", ms(times.elapsed())},
                                 {"agent", std::string_view(agent)},
                                 {"session", std::string_view(notes.session)},
-                                {"by", std::string_view(notes.by)}});
+                                {"by", std::string_view(notes.by)},
+                                {"credential", std::string_view(notes.credential)},
+                                {"request_id", std::string_view(notes.request_id)},
+                                {"admission_ms", ms(times.of(env::Stage::kAdmission))},
+                                {"waking_ms", ms(times.of(env::Stage::kWaking))},
+                                {"checks_ms", ms(times.of(env::Stage::kChecks))},
+                                {"scripts_ms", ms(times.of(env::Stage::kScripts))},
+                                {"replication_ms", ms(times.of(env::Stage::kReplication))}});
 }
 
 }  // namespace quorate::http

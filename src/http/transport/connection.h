@@ -68,7 +68,7 @@ class Connection final : public net::Connection, public std::enable_shared_from_
   net::Client::Time IdleDue() const;
   void LogFailure(std::string_view error);
   void LogRefusal(const Refusal& refusal);
-  void LogAccess(Exchange& exchange, std::chrono::nanoseconds began);
+  void LogAccess(Exchange& exchange);
 
   net::Stream stream_;
   const std::shared_ptr<const Shared> shared_;

@@ -42,6 +42,8 @@ struct ExchangeNotes {
   std::string service = "other";
   std::string repository;
   std::string user;
+  std::string credential;  // The name of the token, key or job.
+  std::string request_id;
   std::string session;  // The client's session id, sanitised.
   std::string by;  // What answered: "memory", "process" or "cache" for a fetch, or another node.
 };

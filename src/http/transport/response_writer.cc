@@ -31,6 +31,16 @@ std::string HttpDate(std::chrono::microseconds wall) {
   return {text.data(), size};
 }
 
+std::string ServerTimingLine(const env::StageTimes& times) {
+  using Milliseconds = std::chrono::duration<double, std::milli>;
+  std::string line = "Server-Timing: ";
+  for (std::size_t i = 0; i < env::kStageNames.size(); ++i) {
+    line += fmt::format("{};dur={:.1f}, ", env::kStageNames.at(i),
+                        Milliseconds(times.of(static_cast<env::Stage>(i))).count());
+  }
+  return line + fmt::format("total;dur={:.1f}\r\n", Milliseconds(times.elapsed()).count());
+}
+
 }  // namespace
 
 std::string_view ReasonPhrase(unsigned status) {
@@ -68,6 +78,9 @@ std::string ResponseWriter::RenderHead(const ResponseHead& head) const {
   }
   for (const auto& header : headers_) {
     text += fmt::format("{}: {}\r\n", header.first, header.second);
+  }
+  if (shows_times_ && !std::ranges::contains(head.headers, "Server-Timing", &Header::first)) {
+    text += ServerTimingLine(client_.times());
   }
   if (!form_.keep_alive) {
     text += "Connection: close\r\n";

@@ -53,6 +53,9 @@ class ResponseWriter {
   void AddHeader(std::string_view name, std::string value);
   std::vector<Header>& added_headers() { return headers_; }
 
+  // The answer gets the header Server-Timing, unless it has that of another node.
+  void ShowTimes() { shows_times_ = true; }
+
   // Sends "100 Continue" with one header, before the answer. REQUIRES: as AddHeader().
   Awaitable<Status> SendInterim(std::string_view name, std::string value);
 
@@ -96,6 +99,7 @@ class ResponseWriter {
 
   std::vector<Header> headers_;  // From AddHeader().
   unsigned status_ = 0;
+  bool shows_times_ = false;
   bool chunked_ = false;
   bool finished_ = false;
   std::optional<Error> broken_;  // Why nothing can be sent any more.

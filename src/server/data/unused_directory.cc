@@ -12,6 +12,7 @@
 #include "base/fault_point.h"
 #include "cluster/disk/local_records.h"
 #include "cluster/disk/node_mark.h"
+#include "cluster/meta/event_feed.h"
 #include "cluster/meta/node_table.h"
 #include "cluster/recovery/recovery.h"
 #include "server/data/stopped_node.h"
@@ -45,7 +46,8 @@ Result<bool> HoldsNothing(StoppedNode& node, std::string_view generated) {
   const txn::Snapshot state =
       QUORATE_TRY(txn::Snapshot::Take(FirstStorageId(kMetaPartition), node.store()));
   QUORATE_TRY(state.ForEachKey("", [&](std::string_view key, std::string_view value) {
-    only_own_keys = key.starts_with("cluster/version") || cluster::ParseNodeKey(key) == NodeId{1} ||
+    only_own_keys = key.starts_with("cluster/version") || key.starts_with(cluster::kFeedKeys) ||
+                    cluster::ParseNodeKey(key) == NodeId{1} ||
                     IsOfFirstAdministrator(key, value, generated);
     return only_own_keys;
   }));

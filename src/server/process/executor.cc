@@ -10,6 +10,7 @@
 #include "gitlab/server.h"
 #include "hooks/webhooks.h"
 #include "mirror/mirrors.h"
+#include "service/events/feed_webhooks.h"
 
 namespace quorate::server {
 
@@ -31,7 +32,7 @@ Executor::Executor(int processors, env::Metrics& metrics) {
       {Tasks::kLfsBytes, {"lfs-bytes", p + 2}},   // hashes, writes and reads LFS files
       {Tasks::kLfsWaits, {"lfs-waits", 16}},      // what LFS needs of other nodes
       {Tasks::kScripts, {"scripts", 16}},         // pushes that scripts check
-      {Tasks::kHooks, {"hooks", hooks::Webhooks::kThreads}},
+      {Tasks::kHooks, {"hooks", hooks::Webhooks::kThreads + service::FeedWebhooks::kThreads}},
       {Tasks::kMirrors, {"mirrors", mirror::Mirrors::kThreads}},
       {Tasks::kArchive,
        {"archive", archive::Archiver::kThreads + archive::RestoreTester::kThreads}},

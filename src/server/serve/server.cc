@@ -442,19 +442,20 @@ void Server::ReadCertificate() {
 }
 
 void Server::StartWebhooks() {
-  webhooks_.emplace(
-      hooks::WebhooksOptions{
-          .url = http_options_.url.empty() ? url_ : http_options_.url,
-          .allowed = SplitList(config_.webhook_hosts),
-          .proxy = {.url = config_.webhook_proxy, .except = SplitList(config_.webhook_no_proxy)}},
-      hooks::Webhooks::Deps{.node = *node_,
-                            .scripts = *scripts_,
-                            .pool = executor_[Tasks::kHooks],
-                            .clock = deps_.clock,
-                            .logger = deps_.logger,
-                            .metrics = metrics_});
-  webhooks_->Start();
+  const hooks::WebhooksOptions options{
+      .url = http_options_.url.empty() ? url_ : http_options_.url,
+      .allowed = SplitList(config_.webhook_hosts),
+      .proxy = {.url = config_.webhook_proxy, .except = SplitList(config_.webhook_no_proxy)}};
+  const hooks::Webhooks::Deps deps{.node = *node_,
+                                   .scripts = *scripts_,
+                                   .pool = executor_[Tasks::kHooks],
+                                   .clock = deps_.clock,
+                                   .logger = deps_.logger,
+                                   .metrics = metrics_};
+  webhooks_.emplace(options, deps).Start();
+  feed_webhooks_.emplace(options, deps).Start();
   OnStop("webhooks", [this] {
+    feed_webhooks_->Stop();
     webhooks_->Stop();
     executor_.Stop({Tasks::kHooks});
   });

@@ -48,6 +48,7 @@
 #include "server/serve/certificate_expiry.h"
 #include "server/serve/first_administrator.h"
 #include "server/serve/scrape_metrics.h"
+#include "service/events/feed_webhooks.h"
 #include "service/layer.h"
 
 namespace quorate::server {
@@ -167,6 +168,7 @@ class Server {
   bool http_has_stopped_ = false;
   std::string url_;
   std::optional<hooks::Webhooks> webhooks_;
+  std::optional<service::FeedWebhooks> feed_webhooks_;
   std::optional<mirror::Mirrors> mirrors_;
 };
 

@@ -255,6 +255,7 @@ Status Admission::CheckQueryFits(std::uint64_t held, std::uint64_t more) const {
 
 Awaitable<Result<Admission::Grant>> Admission::Acquire(WorkClass work, net::Client& client,
                                                        Demand demand) {
+  const env::StageTimer timer(client.times(), env::Stage::kAdmission);
   Class& its = ClassOf(work);
   const bool counts_bytes = its.row.place == PlaceKind::kByte;
   const std::uint64_t bytes =

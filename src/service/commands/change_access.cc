@@ -11,7 +11,7 @@ Result<std::vector<NodeId>> ChangeAccess(
   };
   QUORATE_TRY(authorize());
   access::AccessChanges changes = metadata.ChangeAccess(context.actor);
-  changes.OnBehalfOf(metadata.access, context.caller, authorize);
+  changes.OnBehalfOf(context.caller, context.author(), authorize);
   const Status made = make(changes);
   LogAccessChange(services, context.actor, change.what, made);
   QUORATE_TRY(made);

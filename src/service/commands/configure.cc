@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <utility>
 
 #include "access/prefix_rules.h"
@@ -14,6 +15,7 @@
 #include "git/rules/ref_protection.h"
 #include "service/commands/change_access.h"
 #include "service/commands/transact.h"
+#include "service/events/record_change.h"
 #include "txn/blocking.h"
 
 namespace quorate::service {
@@ -98,13 +100,26 @@ Status CheckGrowth(const ConfigSize& before, const ConfigSize& after) {
 }
 
 // Variables that other programs store here may hold secrets. Rules do not.
+bool ShowsValues(const ConfigChange& change) {
+  return change.values.empty() || change.name.starts_with(git::kProtectSection) ||
+         change.name.starts_with(git::kPushRuleSection);
+}
+
 std::string ValuesForLog(const ConfigChange& change) {
   constexpr std::size_t kShownBytesMax = 1000;
-  if (change.name.starts_with(git::kProtectSection) ||
-      change.name.starts_with(git::kPushRuleSection)) {
-    return fmt::format("{}", fmt::join(change.values, ", ")).substr(0, kShownBytesMax);
+  return ShowsValues(change)
+             ? fmt::format("{}", fmt::join(change.values, ", ")).substr(0, kShownBytesMax)
+             : "(not shown)";
+}
+
+nlohmann::ordered_json DetailsOfConfiguration(const std::vector<ConfigChange>& changes) {
+  nlohmann::ordered_json variables = nlohmann::ordered_json::array();
+  for (const ConfigChange& change : changes) {
+    variables.push_back({{"name", change.name},
+                         {"values", ShowsValues(change) ? nlohmann::ordered_json(change.values)
+                                                        : nlohmann::ordered_json()}});
   }
-  return change.values.empty() ? "" : "(not shown)";
+  return {{"variables", std::move(variables)}};
 }
 
 Status StageChange(cluster::Node& node, const access::Caller& caller, RepositoryId repository,
@@ -185,8 +200,11 @@ Result<Lsn> Configure(const Services& services, const RequestContext& context,
     }
     return CheckGrowth(before, QUORATE_TRY(SizeOf(transaction, repository.id())));
   };
-  const Result<txn::CommitOutcome> outcome =
-      Transact(services, context, Action::kConfigure, repository, stage);
+  const Result<txn::CommitOutcome> outcome = RecordChange<txn::CommitOutcome>(
+      services, context,
+      RepositoryEvent("repository.configured", context, repository,
+                      DetailsOfConfiguration(changes)),
+      [&] { return Transact(services, context, Action::kConfigure, repository, stage); });
   if (MayHaveChanged(outcome)) {
     for (const ConfigChange& change : changes) {
       services.deps.logger.Info("repository configured",

@@ -13,6 +13,7 @@
 #include "service/authorize.h"
 #include "service/commands/name_preparation.h"
 #include "service/commands/name_reuse.h"
+#include "service/commands/repeated_creation.h"
 #include "service/push/commit_rules.h"
 #include "service/push/protections.h"
 #include "service/push/pusher.h"
@@ -30,11 +31,15 @@ struct CopiedRefs {
 
 // What a clone has: branches, tags and a detached HEAD, but for those that are hidden.
 Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Repository& origin,
-                            const std::string& branch) {
+                            const ForkChoices& choices) {
+  const std::string& branch = choices.branch;
   const git::SharedSettings settings = QUORATE_TRY(ReadSettings(snapshot, origin.id()));
   QUORATE_TRY(CheckNotImporting(*settings));
   QUORATE_TRY(archive::CheckIsRestored(snapshot, origin.name()));
   CopiedRefs refs;
+  if (choices.start) {
+    return refs;
+  }
   const auto add = [&](const txn::Ref& ref) {
     if (!settings->hidden_from_fetches.Hides(ref.name) && (branch.empty() || ref.name == branch)) {
       refs.request.commands.push_back({.old_id = git::ObjectId::Zero(origin.format()),
@@ -62,22 +67,36 @@ Result<CopiedRefs> ReadRefs(const txn::Snapshot& snapshot, const cluster::Reposi
   return refs;
 }
 
+Status AddStart(txn::Transaction& transaction, cluster::Repository& fork, const ForkStart& start,
+                CopiedRefs& refs) {
+  if (start.pack.empty() && !QUORATE_TRY(fork.objects().Contains(start.commit))) {
+    return Error(Code::kConflict, fmt::format("{} has just been removed", start.commit.ToHex()));
+  }
+  const std::optional<txn::RefValue> head = QUORATE_TRY(transaction.FindHead(fork.id()));
+  QUORATE_CHECK(head.has_value());  // A new repository has a symbolic one.
+  refs.request.commands.push_back(
+      {.old_id = git::ObjectId::Zero(fork.format()), .new_id = start.commit, .ref = head->symref});
+  refs.peeled.emplace_back();
+  return Ok();
+}
+
 // The rules of the new name's prefixes judge a fork like a first push. Commits and names of branches are not new to a prefix
-// that also covers the origin.
+// that also covers the origin, unless the fork begins with a new commit in `pack`.
 Status ValidateByPrefixes(const access::AccessTable& table, const std::string& origin,
                           cluster::Repository& fork, const git::PushRequest& request,
-                          const Push::Pusher& pusher) {
+                          const Push::Pusher& pusher, objects::PackReceiver* pack) {
   access::InheritedRules inherited = table.RulesOf(fork.name());
   if (inherited.empty()) {
     return Ok();
   }
   const std::vector<git::RefProtection> own;
   const Protections protections(own, inherited);
-  const access::InheritedRules of_origin = table.RulesOf(origin);
+  const access::InheritedRules of_origin =
+      pack == nullptr ? table.RulesOf(origin) : access::InheritedRules();
   std::erase_if(inherited,
                 [&of_origin](const auto& one) { return std::ranges::count(of_origin, one) > 0; });
   CommitRules rules(std::move(inherited), {.table = &table, .is_pusher_among = pusher.is_among},
-                    fork.objects());
+                    fork.objects(), pack);
   const auto refuse = [&fork](std::string_view what, const std::string& why) {
     return Error(Code::kPermissionDenied, fmt::format("{} refuses {}: {}", fork.name(), what, why));
   };
@@ -104,6 +123,9 @@ Status Fork(const Services& services, const RequestContext& context,
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kRead, origin.name()));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
+  if (QUORATE_TRY(FindEarlierCreation(node.metadata(), context, name))) {
+    return Ok();
+  }
   const NameReuse reuse = choices.reuses_name
                               ? QUORATE_TRY(AuthorizeNameReuse(node.metadata(), context, name))
                               : NameReuse();
@@ -113,14 +135,24 @@ Status Fork(const Services& services, const RequestContext& context,
             .is_former) {  // Until then the name leads to the rules and scripts of the other repository.
       QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
     }
-    CopiedRefs refs = QUORATE_TRY(ReadRefs(snapshot, origin, choices.branch));
+    CopiedRefs refs = QUORATE_TRY(ReadRefs(snapshot, origin, choices));
+    QUORATE_TRY(choices.start ? AddStart(transaction, *made, *choices.start, refs) : Ok());
     QUORATE_TRY(refs.head ? transaction.StageHead(made->id(), *refs.head) : Ok());
     const Push::Pusher pusher =
         PusherOf(services, context, !context.is_gitlab && RunsScripts(services, name));
-    if (!context.is_gitlab) {
-      QUORATE_TRY(ValidateByPrefixes(node.access(), origin.name(), *made, refs.request, pusher));
-    }
     Push push(made, std::move(refs.request), transaction.id().bytes, txn::NamedBy::kServer);
+    if (choices.start && !choices.start->pack.empty()) {
+      push.WritePack(choices.start->pack);
+      push.FinishPack();
+    }
+    if (push.unpack_failed()) {
+      return push.failure().value_or(
+          Error(Code::kConflict, "the files of that commit have just been removed"));
+    }
+    if (!context.is_gitlab) {
+      QUORATE_TRY(ValidateByPrefixes(node.access(), origin.name(), *made, push.request(), pusher,
+                                     push.receiver()));
+    }
     return push.StageCopy(transaction, std::move(refs.peeled), pusher);
   };
   const Status forked =
@@ -133,9 +165,16 @@ Status Fork(const Services& services, const RequestContext& context,
                                 .is_complete = !context.is_gitlab,
                                 .reuses_name = reuse.is_former,
                                 .takes_settings = reuse.is_reserved,
-                                .cancelled = choices.cancelled});
+                                .cancelled = choices.cancelled,
+                                .author = context.author(),
+                                .creation = QUORATE_TRY(CreationBy(context))});
   // A fork that fails may have taken the former name, too.
   const Status announced = reuse.is_former ? AnnounceNameReuse(node.metadata()) : Ok();
+  // Another attempt of this request may have overtaken it.
+  if (!forked && forked.error().code() == Code::kAlreadyExists &&
+      QUORATE_TRY(FindEarlierCreation(node.metadata(), context, name))) {
+    return Ok();
+  }
   QUORATE_TRY(forked);
   QUORATE_TRY(announced);
   EndPreparationEarly(node, context.actor, name);

@@ -2,6 +2,7 @@
 // validate these references like a first push. If they refuse one, no fork is made. GitLab's forks are not validated.
 #pragma once
 
+#include <optional>
 #include <stop_token>
 #include <string>
 
@@ -11,7 +12,14 @@
 
 namespace quorate::service {
 
+// The fork has only its default branch, at this commit.
+struct ForkStart {
+  git::ObjectId commit;
+  std::string pack{};  // It has the commit if the origin lacks it.
+};
+
 struct ForkChoices {
+  std::optional<ForkStart> start{};
   std::string branch{};      // A full name: the fork gets only this reference, and HEAD names it.
   bool reuses_name = false;  // The name may be a former or a reserved one (name_reuse.h).
   // As in cluster::ForkOptions.
@@ -19,7 +27,8 @@ struct ForkChoices {
   std::stop_token cancelled{};
 };
 
-// The caller must be allowed to read `origin` and to create `name`. Fails like RepositoryManager::Fork(). Blocks.
+// The caller must be allowed to read `origin` and to create `name`. Succeeds if an earlier attempt
+// has made the fork (repeated_creation.h). Fails like RepositoryManager::Fork(). Blocks.
 Status Fork(const Services& services, const RequestContext& context,
             const cluster::Repository& origin, const std::string& name,
             const ForkChoices& choices = {});

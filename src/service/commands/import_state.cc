@@ -175,7 +175,7 @@ Status BeginImport(const Services& services, const RequestContext& context,
     return StageImportVariable(transaction, repository, git::kImportStateVariable,
                                git::kImportUnfinished);
   };
-  QUORATE_TRY(Transact(services, context, Action::kPush, repository, stage));
+  QUORATE_TRY(Transact(services, context, Action::kWriteAny, repository, stage));
   return Ok();
 }
 
@@ -202,7 +202,7 @@ Status FinishImport(const Services& services, const RequestContext& context,
     return StageImportVariable(transaction, repository, git::kImportStateVariable,
                                git::kImportFinished);
   };
-  QUORATE_TRY(Transact(services, context, Action::kPush, repository, stage));
+  QUORATE_TRY(Transact(services, context, Action::kWriteAny, repository, stage));
   return Ok();
 }
 

@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
+#include <nlohmann/json.hpp>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -16,6 +18,7 @@
 #include "git/object/lfs_pointer.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
+#include "service/events/record_change.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
 #include "txn/purge_list.h"
@@ -129,11 +132,18 @@ bool SpareReachedFiles(const cluster::PruneReport& report, std::set<git::ObjectI
   return files.size() < before;
 }
 
-}  // namespace
+nlohmann::ordered_json DetailsOfPurge(const std::vector<git::ObjectId>& ids) {
+  constexpr std::size_t kShownIdsMax = 100;
+  nlohmann::ordered_json shown = nlohmann::ordered_json::array();
+  for (const git::ObjectId& id : ids | std::views::take(kShownIdsMax)) {
+    shown.push_back(id.ToHex());
+  }
+  return {{"count", ids.size()}, {"objects", std::move(shown)}};
+}
 
-Result<Purged> Purge(const Services& services, cluster::Repository& repository,
-                     const std::vector<git::ObjectId>& ids, const std::stop_token& cancelled,
-                     const std::function<void(std::string_view)>& on_step) {
+Result<Purged> PurgeAndList(const Services& services, cluster::Repository& repository,
+                            const std::vector<git::ObjectId>& ids, const std::stop_token& cancelled,
+                            const std::function<void(std::string_view)>& on_step) {
   cluster::Node& node = services.deps.node;
   // A client uploads a file before its push is refused, so the purge list needs the id of the file too.
   std::set<git::ObjectId> files = QUORATE_TRY(RecordPointers(repository, ids, cancelled));
@@ -154,6 +164,27 @@ Result<Purged> Purge(const Services& services, cluster::Repository& repository,
   return purged;
 }
 
+}  // namespace
+
+// A purge has several steps, and one that fails may follow the removal.
+Result<Purged> Purge(const Services& services, const RequestContext& context,
+                     cluster::Repository& repository, const std::vector<git::ObjectId>& ids,
+                     const std::stop_token& cancelled,
+                     const std::function<void(std::string_view)>& on_step) {
+  using Outcome = cluster::EventFeed::Outcome;
+  Result<Purged> purged = Purged();
+  QUORATE_TRY(services.deps.node.metadata().events.RecordAround(
+      RepositoryEvent("repository.purged", context, repository, DetailsOfPurge(ids)), [&] {
+        purged = PurgeAndList(services, repository, ids, cancelled, on_step);
+        if (!purged) {
+          return Outcome::kUnknown;
+        }
+        return purged->report.removed.still_reached.empty() ? Outcome::kCommitted
+                                                            : Outcome::kNothingDone;
+      }));
+  return purged;
+}
+
 Status LiftPurge(const Services& services, const RequestContext& context,
                  cluster::Repository& repository, const std::vector<git::ObjectId>& ids) {
   const cluster::Metadata& metadata = services.deps.node.metadata();
@@ -167,11 +198,16 @@ Status LiftPurge(const Services& services, const RequestContext& context,
     }
   }
   // In this order, the command can be repeated after a failure of the second commit.
-  QUORATE_TRY(archive::RecordPurgeList(metadata, repository.partition(), changes));
-  const Result<txn::CommitOutcome> outcome =
-      Transact(services, context, Action::kMaintain, repository, [&ids](txn::Transaction& change) {
-        return txn::StagePurgeList(change, {}, {ids.begin(), ids.end()});
-      });
+  const auto lift = [&]() -> Result<txn::CommitOutcome> {
+    QUORATE_TRY(archive::RecordPurgeList(metadata, repository.partition(), changes));
+    return Transact(services, context, Action::kMaintain, repository,
+                    [&ids](txn::Transaction& change) {
+                      return txn::StagePurgeList(change, {}, {ids.begin(), ids.end()});
+                    });
+  };
+  const Result<txn::CommitOutcome> outcome = RecordChange<txn::CommitOutcome>(
+      services, context,
+      RepositoryEvent("repository.purge_lifted", context, repository, DetailsOfPurge(ids)), lift);
   if (MayHaveChanged(outcome)) {
     services.deps.logger.Info("purge lifted", {{"repository", std::string_view(repository.name())},
                                                {"objects", changes.size()},

@@ -23,8 +23,9 @@ struct Purged {
 
 // cluster::Maintenance::Purge(). A pointer takes its LFS file along, unless a reference reaches another pointer to that file.
 // May be repeated after an error.
-Result<Purged> Purge(const Services& services, cluster::Repository& repository,
-                     const std::vector<git::ObjectId>& ids, const std::stop_token& cancelled,
+Result<Purged> Purge(const Services& services, const RequestContext& context,
+                     cluster::Repository& repository, const std::vector<git::ObjectId>& ids,
+                     const std::stop_token& cancelled,
                      const std::function<void(std::string_view)>& on_step);
 
 // Takes ids off the purge list. kNotFound: one is not on it, and nothing was changed.

@@ -12,6 +12,7 @@
 #include "access/prefix_rules.h"
 #include "cluster/housekeeping/quotas.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/event_feed.h"
 #include "cluster/node.h"
 #include "env/wait.h"
 #include "git/repository_name.h"
@@ -168,6 +169,11 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
   const auto stage = [&](txn::Transaction& transaction) -> Status {
     QUORATE_TRY(
         cluster::StageNewName(transaction, repository.partition(), renaming.from, renaming.to));
+    QUORATE_TRY(node.metadata().events.Stage(transaction, {.type = "repository.renamed",
+                                                           .author = context.author(),
+                                                           .scope = renaming.to,
+                                                           .source = renaming.from,
+                                                           .partition = repository.partition()}));
     return access::StageRenaming(transaction, renaming);
   };
   // A trial, so that a rename which is refused moves no position.
@@ -182,7 +188,7 @@ Result<RenameReport> RenameRepository(const Services& services, const RequestCon
   CompareRules(table, renaming, report);
 
   access::AccessChanges changes = node.metadata().ChangeAccess(context.actor);
-  changes.OnBehalfOf(table, context.caller, authorize);
+  changes.OnBehalfOf(context.caller, context.author(), authorize);
   const Status made = changes.Run(stage);
   if (made || made.error().code() == Code::kOutcomeUnknown) {
     services.deps.logger.Info("repository renamed", {{"repository", renaming.to},

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <nlohmann/json.hpp>
 #include <optional>
 #include <utility>
 
@@ -13,6 +14,7 @@
 #include "cluster/common/replica_holds.h"
 #include "cluster/housekeeping/archive_wait.h"
 #include "cluster/meta/catalog.h"
+#include "env/stage_times.h"
 #include "env/wait.h"
 #include "git/config/mirror_marks.h"
 #include "git/repository_name.h"
@@ -20,7 +22,9 @@
 #include "service/commands/name_preparation.h"
 #include "service/commands/name_reuse.h"
 #include "service/commands/rename.h"
+#include "service/commands/repeated_creation.h"
 #include "service/commands/transact.h"
+#include "service/events/record_change.h"
 #include "service/push/default_branch.h"
 #include "txn/blocking.h"
 #include "txn/run_transaction.h"
@@ -71,6 +75,9 @@ Result<RepositoryHandle> CreateRepository(const Services& services, const Reques
     options.reuses_name = reuse.is_former;
     options.takes_settings = reuse.is_reserved;
   }
+  options.author = context.author();
+  options.creation = QUORATE_TRY(CreationBy(context));
+  const env::StageTimer timer(env::Stage::kReplication);
   RepositoryHandle made =
       QUORATE_TRY(env::Await<Result<RepositoryHandle>>([&](cluster::FindDone done) {
         node.repositories().Create(std::move(options), std::move(done));
@@ -116,9 +123,24 @@ Status DeleteRepository(const Services& services, const RequestContext& context,
     return Error(Code::kUnavailable,
                  fmt::format("{} is not deleted: {}", name, ended.error().message()));
   }
-  return env::Await<Status>([&](Callback<Status> done) {
+  // Any node may commit the deletion, so the catalog must know its author. A full disk needs the
+  // deletion all the more.
+  const cluster::EventFeed& events = node.metadata().events;
+  const bool is_seen = node.catalog().Knows(name);  // A hidden one holds the event of its creation.
+  const access::Event event{.type = "repository.deleted", .author = context.author()};
+  if (const Status held = is_seen ? events.Hold(meant, event) : Ok();
+      !held && held.error().code() != Code::kResourceExhausted) {
+    return Error(Code::kUnavailable,
+                 fmt::format("{} is not deleted: {}", name, held.error().message()));
+  }
+  const env::StageTimer timer(env::Stage::kReplication);
+  auto deleted = env::Await<Status>([&](Callback<Status> done) {
     node.repositories().Delete(name, std::move(done), options.without_majority, meant);
   });
+  if (is_seen && cluster::OutcomeOfChange(deleted) == cluster::EventFeed::Outcome::kNothingDone) {
+    static_cast<void>(events.Hold(meant, std::nullopt));  // The next deletion replaces it.
+  }
+  return deleted;
 }
 
 Status SetDefaultBranch(const Services& services, const RequestContext& context,
@@ -133,8 +155,10 @@ Status SetDefaultBranch(const Services& services, const RequestContext& context,
                                                std::nullopt, {full_name})
                      : Ok();
   };
-  QUORATE_TRY(Transact(services, context, Action::kConfigure, repository, stage));
-  return Ok();
+  return txn::StatusOf(RecordChange<txn::CommitOutcome>(
+      services, context,
+      RepositoryEvent("repository.changed", context, repository, {{"default_branch", full_name}}),
+      [&] { return Transact(services, context, Action::kConfigure, repository, stage); }));
 }
 
 }  // namespace quorate::service

@@ -12,6 +12,7 @@
 #include "archive/contents/positions.h"
 #include "archive/contents/purge_records.h"
 #include "archive/format/words.h"
+#include "archive/restore/empty_fork.h"
 #include "archive/restore/hook_positions.h"
 #include "base/field_error.h"
 #include "cluster/common/replica_holds.h"
@@ -21,8 +22,10 @@
 #include "git/object/lfs_pointer.h"
 #include "hooks/webhook_state.h"
 #include "service/authorize.h"
+#include "service/commands/name_preparation.h"
 #include "service/commands/repository_commands.h"
 #include "txn/blocking.h"
+#include "txn/run_transaction.h"
 
 namespace quorate::service {
 namespace {
@@ -151,6 +154,74 @@ Result<RepositoryHandle> FindSuspended(cluster::Node& node, const std::string& n
   return cluster::HoldReplica(std::move(found));
 }
 
+// The caller must administer a prefix that covers the new name and `source`. A right on a name
+// alone is not enough, because the name may have belonged to another repository.
+Status AuthorizeSource(const access::AccessTable& table, const RequestContext& context,
+                       const std::string& name, const std::string& source) {
+  const auto differs = std::ranges::mismatch(name, source).in1;
+  return Authorize(table, context, Action::kRestoreWithin, std::string_view(name.begin(), differs));
+}
+
+// A rename may have moved the repository out of the caller's prefix, before or after the moment.
+Status AuthorizeArchived(const cluster::Node& node, const RequestContext& context,
+                         const std::string& name, const archive::ArchivedRepository& archived) {
+  for (const std::string& source :
+       {archived.name, node.catalog().FindName(archived.partition).value_or(name)}) {
+    if (!AuthorizeSource(node.access(), context, name, source)) {
+      return Error(Code::kPermissionDenied,
+                   "that repository was renamed to another prefix; ask an administrator");
+    }
+  }
+  return Ok();
+}
+
+// Returns null if the repository is no fork, or this node has no replica of its origin.
+Result<RepositoryHandle> FindOriginToShare(cluster::Node& node, const archive::ArchiveFiles& files,
+                                           const archive::ArchivedRepository& archived,
+                                           const archive::Until& until) {
+  const std::optional<std::string> name =
+      until.is_own_archive ? node.catalog().FindName(archived.identity.forked_from) : std::nullopt;
+  if (!name) {
+    return RepositoryHandle();
+  }
+  const auto origin = env::Await<Result<RepositoryHandle>>(
+      [&](cluster::FindDone done) { node.repositories().Find(*name, std::move(done)); });
+  return origin && QUORATE_TRY(
+                       archive::MayShareWithOrigin(files, archived, (*origin)->format(), until))
+             ? *origin
+             : RepositoryHandle();
+}
+
+// Resets `origin` if the repository could not be made as its fork.
+Result<RepositoryHandle> CreateForRestore(const Services& services, const RequestContext& context,
+                                          const archive::ArchivedRepository& archived,
+                                          const std::string& name, RepositoryHandle& origin) {
+  cluster::Node& node = services.deps.node;
+  QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
+  if (origin != nullptr &&
+      archive::MakeEmptyFork(node.repositories(), archived, /*refuses_pushes=*/true,
+                             {.from = origin->name(),
+                              .meant = origin->partition(),
+                              .to = name,
+                              .actor = context.actor,
+                              .stage_refs = {},
+                              .takes_settings = true,
+                              .author = context.author(),
+                              .restored_from = archived.name})) {
+    EndPreparationEarly(node, context.actor, name);
+    return txn::AfterCommit(cluster::HoldReplica(env::Await<Result<RepositoryHandle>>(
+        [&](cluster::FindDone done) { node.repositories().Find(name, std::move(done)); })));
+  }
+  origin = nullptr;
+  return CreateRepository(services, context,
+                          {.name = name,
+                           .format = archived.format,
+                           .default_branch = archived.default_branch,
+                           .takes_settings = true,
+                           .source = archived.name,
+                           .is_restored = true});
+}
+
 }  // namespace
 
 Restoration::Restoration(const Services& services, archive::ArchiveFiles files,
@@ -169,7 +240,9 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
   until.now_unix_micros = services.deps.node.wall_clock().Now().count();
   until.is_own_archive = source.target.empty();
   const access::AccessTable& table = services.deps.node.access();
-  QUORATE_TRY(Authorize(table, context, Action::kRestore));
+  QUORATE_TRY(source.target.empty() && source.key_file.empty()
+                  ? AuthorizeSource(table, context, name, source.name)
+                  : Authorize(table, context, Action::kRestore));
   // On a server without users everybody may restore, but not what belongs to GitLab.
   for (const std::string& one : {source.name, name}) {
     QUORATE_TRY(table.IsInStorage(one) ? Authorize(table, context, Action::kMaintain, one) : Ok());
@@ -191,6 +264,7 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
       QUORATE_TRY(ReadContentsFor(services.deps.node, files, source.name, until));
   archive::ArchivedRepository archived =
       QUORATE_TRY(FindArchived(services.deps.node, files, contents, source.name, until));
+  QUORATE_TRY(AuthorizeArchived(services.deps.node, context, name, archived));
   std::map<std::string, Lsn> hooks;
   if (TakesWaitingEvents(services.deps.node, archived, until, name)) {
     hooks = archive::ArchivedHooks(contents).PositionsIn(archived);
@@ -202,13 +276,11 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
   archived.family =
       until.is_own_archive ? archived.family : FindLivePartition(services.deps.node, archived);
   QUORATE_TRY(archive::CheckUntil(files, archived, until));
-  const cluster::CreateRepositoryOptions options{.name = name,
-                                                 .format = archived.format,
-                                                 .default_branch = archived.default_branch,
-                                                 .takes_settings = true};
+  RepositoryHandle origin =
+      QUORATE_TRY(FindOriginToShare(services.deps.node, files, archived, until));
   RequestContext creator = context;
   creator.is_gitlab = table.IsInStorage(name);  // Nobody else creates there.
-  Result<RepositoryHandle> made = CreateRepository(services, creator, options);
+  Result<RepositoryHandle> made = CreateForRestore(services, creator, archived, name, origin);
   if (!made && made.error().code() == Code::kAlreadyExists) {
     made = FindSuspended(services.deps.node, name, IdentifySource(files, archived, until),
                          made.error());
@@ -217,6 +289,7 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
   Restoration restoration(services, std::move(files), std::move(archived), until,
                           std::move(repository));
   restoration.hooks_ = std::move(hooks);
+  restoration.origin_ = std::move(origin);
   return restoration;
 }
 
@@ -243,6 +316,7 @@ archive::Restored Restoration::Run(const std::function<void(std::string_view)>& 
   return archive::RestoreRepository(files_, archived_,
                                     {.until = until_,
                                      .hooks = hooks_,
+                                     .origin = origin_.get(),
                                      .skip = skip,
                                      .on_step = on_step,
                                      .refuses_pushes = true,

@@ -24,7 +24,7 @@ class Restoration {
     std::string key_file{};
   };
   // Finds the source, and creates the empty repository `name`, unless it is that of a suspended restore of the same
-  // source. For administrators.
+  // source. For administrators of a prefix that covers both names. Only those of the server may name an archive.
   static Result<Restoration> Begin(const Services& services, const RequestContext& context,
                                    const Source& source, const std::string& name);
 
@@ -45,6 +45,7 @@ class Restoration {
   archive::ArchivedRepository archived_;
   archive::Until until_;
   RepositoryHandle repository_;
+  RepositoryHandle origin_;           // Null unless the repository was made as a fork.
   std::map<std::string, Lsn> hooks_;  // archive::RestoreOptions::hooks.
 };
 

@@ -68,6 +68,9 @@ Result<NewSession> SignInWithToken(const Services& services, const access::Calle
     return Error(Code::kInvalidArgument,
                  "a session needs the token of a user in the header Authorization");
   }
+  if (caller.is_self_signed) {  // The session would lack its limits, and outlast its key.
+    return Error(Code::kInvalidArgument, "a token of a signing key cannot start a session");
+  }
   const std::int64_t end = QUORATE_TRY(EndOfToken(
       caller, token, SessionClock(services) + services.options.session_lifetime.count()));
   const access::Session session{.user = caller.user,

@@ -10,6 +10,7 @@
 #include "access/ownership.h"
 #include "base/field_error.h"
 #include "cluster/common/versions.h"
+#include "cluster/meta/event_feed.h"
 #include "env/wait.h"
 #include "git/rules/held_refs.h"
 #include "hooks/allowed_hosts.h"
@@ -92,6 +93,12 @@ void TakeOwnership(const RequestContext& context, access::Webhook& webhook) {
   webhook.owner = context.caller.user.empty() ? access::kNoOwner : context.caller.user;
 }
 
+// Returns the position after which a new subscriber gets the feed.
+Result<std::string> SubscribeToFeed(cluster::Node& node) {
+  QUORATE_TRY(node.version().Require(cluster::kVersionOfEventFeed));
+  return cluster::FindEndOfFeed(QUORATE_TRY(txn::AwaitSnapshot(node.meta())));
+}
+
 }  // namespace
 
 // A node that is down learns of the hook before it serves clients again.
@@ -113,7 +120,7 @@ Status CheckNodesFollowCatalog(const Services& services) {
 }
 
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
-                  access::Webhook webhook) {
+                  access::Webhook webhook, bool gets_feed) {
   webhook.scope = QUORATE_TRY(AboutField("scope", access::ParseScope(webhook.scope)));
   QUORATE_TRY(AboutField("name", access::ParseName(name)));
   const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
@@ -125,6 +132,7 @@ Status AddWebhook(const Services& services, const RequestContext& context, const
       ChangeAccess(services, context, change, [&](access::AccessChanges& changes) -> Status {
         QUORATE_TRY(services.deps.node.access().CheckWebhookLimit());
         QUORATE_TRY(CheckNodesFollowCatalog(services));
+        webhook.feed_after = gets_feed ? QUORATE_TRY(SubscribeToFeed(services.deps.node)) : "";
         return AboutField("name", changes.AddWebhook(name, webhook), Code::kAlreadyExists);
       }));
   return Ok();
@@ -152,8 +160,13 @@ Result<access::Webhook> ChangeWebhook(const Services& services, const RequestCon
     QUORATE_TRY(hooks::CheckAuthorizationMayMove(former, webhook.url, is_administrator));
   }
   const Action action = QUORATE_TRY(AdmitWebhook(services, context, webhook));
-  if (webhook.url != former.url || access::AwaitsAdoption(former)) {
-    TakeOwnership(context, webhook);  // The owner decides whether it may use the proxy.
+  const bool subscribes = change.gets_feed == true && former.feed_after.empty();
+  if (subscribes || change.gets_feed == false) {
+    webhook.feed_after = subscribes ? QUORATE_TRY(SubscribeToFeed(services.deps.node)) : "";
+  }
+  // The owner decides whether it may use the proxy, and which events it gets.
+  if (webhook.url != former.url || subscribes || access::AwaitsAdoption(former)) {
+    TakeOwnership(context, webhook);
   }
   QUORATE_TRY(
       ChangeAccess(services, context,

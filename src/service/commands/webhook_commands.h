@@ -19,7 +19,7 @@ Status CheckNodesFollowCatalog(const Services& services);
 
 // Only administrators of the whole server may have it call a host that `[webhooks] allow` lacks.
 Status AddWebhook(const Services& services, const RequestContext& context, const std::string& name,
-                  access::Webhook webhook);
+                  access::Webhook webhook, bool gets_feed = false);
 
 // An absent member stays as it is. An empty `secret` or `authorization` removes the stored one.
 struct WebhookChange {
@@ -27,6 +27,7 @@ struct WebhookChange {
   std::optional<std::string> secret{};
   std::optional<std::string> authorization{};
   std::optional<bool> skips_refused{};
+  std::optional<bool> gets_feed{};
 };
 // The webhook keeps its position in every repository. The caller needs the right to add the result, which it returns.
 // The caller adopts the webhook of a deleted user.

@@ -66,7 +66,8 @@ class FetchSession {
   FetchSession(const Services& services, RepositoryHandle repository, git::ProtocolVersion version,
                Channel& channel, FetchNotes& notes)
       : services_(services),
-        repository_(std::make_shared<OneBarrierRepository>(std::move(repository))),
+        repository_(std::make_shared<OneBarrierRepository>(std::move(repository),
+                                                           channel.client().times())),
         version_(version),
         channel_(channel),
         notes_(notes) {}

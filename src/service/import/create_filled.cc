@@ -17,8 +17,10 @@ Status CreateFilled(Worker& worker, const RequestContext& context,
   QUORATE_TRY(git::CheckRepositoryName(options.name));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, options.name));
   QUORATE_TRY(worker.Command([&] { return node.repositories().RemoveUnfinished(options.name); }));
+  cluster::CreateRepositoryOptions authored = options;
+  authored.author = context.author();
   RepositoryHandle repository =
-      QUORATE_TRY(worker.Command([&] { return node.repositories().CreateHidden(options); }));
+      QUORATE_TRY(worker.Command([&] { return node.repositories().CreateHidden(authored); }));
   const Status filled = CatchExceptions([&] { return fill(repository); });
   QUORATE_FAULT("import.before_reveal");
   return worker.Command(

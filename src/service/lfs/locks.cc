@@ -30,7 +30,7 @@ Status CommitLockChange(const Services& services, const RequestContext& context,
   const auto recovers = [is_first = true](const Error& error) mutable {
     return error.code() == Code::kOutcomeUnknown && std::exchange(is_first, false);
   };
-  return txn::StatusOf(Transact(services, context, Action::kPush, repository, stage,
+  return txn::StatusOf(Transact(services, context, Action::kWriteAny, repository, stage,
                                 {.awaits_apply = false, .recovers = recovers}));
 }
 
@@ -175,7 +175,7 @@ Result<LockPage> ListLocks(const Services& services, const txn::Snapshot& snapsh
 Result<LockOutcome> TakeLock(const Services& services, const RequestContext& context,
                              cluster::Repository& repository, std::string_view path) {
   cluster::Node& node = services.deps.node;
-  QUORATE_TRY(Authorize(node.access(), context, Action::kPush, repository.name()));
+  QUORATE_TRY(Authorize(node.access(), context, Action::kWriteAny, repository.name()));
   txn::LfsLock wanted;
   wanted.path = QUORATE_TRY(NormalizeLockPath(path));
   wanted.id = NewLockId(context, repository);

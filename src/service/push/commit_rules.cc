@@ -25,15 +25,21 @@ git::PushRuleValidator::Objects NewObjectsIn(objects::PackReceiver* pack) {
           }};
 }
 
-git::PushRuleValidator::Objects AllObjectsIn(objects::ObjectStore& store) {
+git::PushRuleValidator::Objects AllObjectsIn(objects::ObjectStore& store,
+                                             objects::PackReceiver* pack) {
   const std::shared_ptr<objects::FetchSource> source = store.NewFetchSource();
-  return {
-      .find =
-          [&store](const git::ObjectId& id) { return store.Find(id, git::kParsedObjectBytesMax); },
-      .new_size = [source](const git::ObjectId& id) -> SizeIfNew {
-        const auto head = QUORATE_TRY(source->FindHead(id));
-        return head ? std::optional(head->size) : std::nullopt;
-      }};
+  return {.find =
+              [&store, pack](const git::ObjectId& id) {
+                return pack != nullptr ? pack->Find(id)
+                                       : store.Find(id, git::kParsedObjectBytesMax);
+              },
+          .new_size = [source, pack](const git::ObjectId& id) -> SizeIfNew {
+            const auto head = QUORATE_TRY(source->FindHead(id));
+            if (!head && pack != nullptr) {
+              return pack->SizeIfNew(id);
+            }
+            return head ? std::optional(head->size) : std::nullopt;
+          }};
 }
 
 }  // namespace
@@ -44,8 +50,8 @@ CommitRules::CommitRules(access::InheritedRules inherited, Signers signers,
 }
 
 CommitRules::CommitRules(access::InheritedRules inherited, Signers signers,
-                         objects::ObjectStore& store)
-    : CommitRules(std::move(inherited), std::move(signers), AllObjectsIn(store), nullptr) {
+                         objects::ObjectStore& store, objects::PackReceiver* pack)
+    : CommitRules(std::move(inherited), std::move(signers), AllObjectsIn(store, pack), nullptr) {
 }
 
 CommitRules::CommitRules(access::InheritedRules inherited, Signers signers,

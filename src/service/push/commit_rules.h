@@ -21,8 +21,9 @@ class CommitRules {
  public:
   // For the objects of a checked pack, which outlives it. Null: there are no new objects.
   CommitRules(access::InheritedRules inherited, Signers signers, objects::PackReceiver* pack);
-  // For a history that arrives without a pack. All of its objects count as new. `store` outlives it.
-  CommitRules(access::InheritedRules inherited, Signers signers, objects::ObjectStore& store);
+  // For a history that is in the store, except for what `pack` adds. All of its objects count as new. Both outlive it.
+  CommitRules(access::InheritedRules inherited, Signers signers, objects::ObjectStore& store,
+              objects::PackReceiver* pack = nullptr);
 
   // Adds those of the repository, which outlive it.
   void AddOwn(const git::PushRules& rules, git::PushRuleValidator::FileChecks checks);

@@ -22,13 +22,14 @@ namespace {
 // Another push may create the repository and remove it again before FindRepository() gets it.
 constexpr int kAttemptsMax = 5;
 
-Awaitable<Result<RepositoryHandle>> Create(const Services& services, const std::string& name,
-                                           git::ObjectFormat format) {
+Awaitable<Result<RepositoryHandle>> Create(const Services& services, const RequestContext& context,
+                                           const std::string& name, git::ObjectFormat format) {
   cluster::CreateRepositoryOptions options;
   options.name = name;
   options.format = format;
   options.removed_if_unchanged = true;
   options.refuses_other_case = true;
+  options.author = context.author();
   auto start = [&services, &options](Callback<Result<RepositoryHandle>> done) {
     services.deps.node.repositories().Create(std::move(options), std::move(done));
   };
@@ -106,13 +107,15 @@ bool MayCreateUnasked(const Services& services, const RequestContext& context,
          Authorize(node.access(), context, Action::kCreate, name);
 }
 
-Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, const std::string& name,
+Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services,
+                                                  const RequestContext& context,
+                                                  const std::string& name,
                                                   const git::PushRequest& request) {
   if (request.refusal || !request.format || !request.expects_pack() ||
       !request.push_options.empty()) {
     co_return RepositoryHandle();
   }
-  Result<RepositoryHandle> made = co_await Create(services, name, *request.format);
+  Result<RepositoryHandle> made = co_await Create(services, context, name, *request.format);
   // A limit or rule for new repositories does not concern one that exists.
   if (!made && (made.error().code() == Code::kAlreadyExists ||
                 made.error().code() == Code::kPermissionDenied ||
@@ -126,7 +129,7 @@ Awaitable<Result<RepositoryHandle>> CreateForPush(const Services& services,
                                                   const RequestContext& context, std::string name,
                                                   git::ObjectFormat format) {
   for (int left = kAttemptsMax;; --left) {
-    Result<RepositoryHandle> made = co_await Create(services, name, format);
+    Result<RepositoryHandle> made = co_await Create(services, context, name, format);
     if (!made && made.error().code() == Code::kPermissionDenied) {
       // Another spelling has won a race. This refusal can name it.
       Status is_free = co_await CheckLetterCase(services, context, name);

@@ -29,7 +29,9 @@ bool MayCreateUnasked(const Services& services, const RequestContext& context,
                       const std::string& name);
 // Creates the repository without that barrier, because the commit of its name checks the same. Returns null if nothing
 // was done and the push must look for the repository: the name is in use, or RunPush() might refuse `request` early.
-Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services, const std::string& name,
+Awaitable<Result<RepositoryHandle>> CreateUnasked(const Services& services,
+                                                  const RequestContext& context,
+                                                  const std::string& name,
                                                   const git::PushRequest& request);
 
 // Creates the repository, or returns the one that another push created at the same time. Fails like

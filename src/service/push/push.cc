@@ -1,11 +1,13 @@
 #include "service/push/push.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
+#include "access/ref_limits.h"
 #include "base/bytes.h"
 #include "cluster/common/head_choice.h"
 #include "objects/pack_owner.h"
@@ -404,7 +406,8 @@ Status Push::StageCopy(txn::Transaction& transaction,
   for (std::size_t i = 0; i < commands_.size(); ++i) {
     commands_[i].staged = request_.commands[i].ref != "HEAD";
   }
-  return StageRefs(transaction);
+  QUORATE_TRY(StageRefs(transaction));
+  return pack_ == nullptr ? Ok() : StagePack(transaction);
 }
 
 // Without the old commit of an update nobody can tell whether it is forced, so the update counts as allowed. It must not
@@ -441,8 +444,8 @@ Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
       *repository_, snapshot, receiver_.get(), request_, pusher.is_among, pusher.lfs,
       pusher.find_source, pusher.table,
       inherits ? pusher.table->RulesOf(repository_->name()) : access::InheritedRules());
-  QUORATE_TRY(
-      validator.Run(/*may_move_head=*/pusher.gate == nullptr && !request_.is_import, pusher.now));
+  const bool may_move_head = pusher.gate == nullptr && !request_.is_import && pusher.refs.empty();
+  QUORATE_TRY(validator.Run(may_move_head, pusher.now));
   // The pack was checked by the settings of an earlier moment.
   const git::RepositorySettings& settings = validator.settings();
   const bool is_too_large = settings.max_input_bytes > 0 && input_bytes_ > settings.max_input_bytes;
@@ -451,8 +454,11 @@ Status Push::Validate(const txn::Snapshot& snapshot, const Pusher& pusher) {
   }
   for (std::size_t i = 0; i < commands_.size(); ++i) {
     const PushValidator::Verdict& verdict = validator.verdicts()[i];
-    commands_[i].refusal = verdict.refusal;
-    commands_[i].staged = verdict.refusal.empty() && !verdict.needless;
+    commands_[i].refusal =
+        access::IsWithinRefLimits(pusher.refs, request_.commands[i].ref)
+            ? verdict.refusal
+            : fmt::format("the token may write only {}", fmt::join(pusher.refs, ", "));
+    commands_[i].staged = commands_[i].refusal.empty() && !verdict.needless;
     peeled_[i] = verdict.peeled;
   }
   head_ = validator.head();

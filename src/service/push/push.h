@@ -59,6 +59,8 @@ class Push {
   bool unpack_failed() const { return !unpack_error_.empty(); }
   // Why, if the pack is not to blame.
   const std::optional<Error>& failure() const { return failure_; }
+  // Null if no pack has begun.
+  objects::PackReceiver* receiver() const { return receiver_.get(); }
   // After FinishPack(). REQUIRES: BuildOn() was called, and the pack was not refused.
   Result<std::vector<std::pair<git::ObjectId, git::Object>>> CopyObjects();
   // Any thread, also during other calls. Returns the progress lines that are new since the last
@@ -76,6 +78,7 @@ class Push {
     PushValidator::FindSource find_source = nullptr;
     const access::AccessTable* table = nullptr;  // It has the rules of prefixes.
     std::chrono::microseconds now{};             // Since 1970.
+    std::vector<std::string> refs{};             // access::Caller::refs
   };
 
   // These three block, and are for a push that a gate validates. Lets others read the pack; null if there is none.
@@ -93,7 +96,7 @@ class Push {
   // again, with the same pack and the same verdict of the scripts.
   Result<std::optional<txn::Transaction>> Stage(const Pusher& pusher);
 
-  // Blocks. Stages the first references of a new repository that has their objects already, and applies no
+  // Blocks. Stages the first references of a new repository that has their objects already, or in the pack, and applies no
   // rules. `peeled` is in the order of the commands. kPermissionDenied: a script refuses one of them.
   // A command for HEAD is only shown to the scripts.
   Status StageCopy(txn::Transaction& transaction, std::vector<std::optional<git::ObjectId>> peeled,

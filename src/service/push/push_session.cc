@@ -91,7 +91,9 @@ Awaitable<Status> PushSession::Prepare(PushTarget target, git::PushRequest& requ
   if (!repository) {
     co_return std::move(repository).error();
   }
-  const Action action = *repository == nullptr ? Action::kCreate : Action::kPush;
+  const Action action = *repository == nullptr                ? Action::kCreate
+                        : git::IsImport(request.push_options) ? Action::kWriteAny
+                                                              : Action::kPush;
   const std::string& name = *repository == nullptr ? target.name : (*repository)->name();
   if (Status allowed = Authorize(services_.deps.node.access(), context_, action, name); !allowed) {
     co_return allowed;
@@ -190,6 +192,7 @@ Awaitable<Status> PushSession::LookForEarlierAttempt() {
   if (!given_id_) {
     co_return Ok();
   }
+  const env::StageTimer timer(source_.client().times(), env::Stage::kReplication);
   Result<txn::Snapshot> snapshot = co_await TakeSnapshot(repository_->transactions());
   if (!snapshot) {
     co_return std::move(snapshot).error();

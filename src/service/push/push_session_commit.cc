@@ -18,6 +18,7 @@ Awaitable<Status> PushSession::WaitForApplied() {
     tentative_ = false;
     co_return Ok();
   }
+  const env::StageTimer timer(source_.client().times(), env::Stage::kReplication);
   auto start = [this](Callback<Result<txn::Snapshot>> done) {
     if (tentative_) {
       repository_->transactions().ReadKnown(std::move(done));
@@ -59,6 +60,7 @@ void PushSession::OnGone() {
 
 // Blocks.
 void PushSession::CheckPack() {
+  const env::StageTimer timer(source_.client().times(), env::Stage::kChecks);
   const std::chrono::nanoseconds began = services_.deps.clock.Monotonic();
   intake_.WriteRest(*push_, /*keep=*/repeatable_);
   push_->FinishPack();
@@ -68,7 +70,19 @@ void PushSession::CheckPack() {
 
 // Blocks.
 Result<std::optional<txn::Transaction>> PushSession::Stage() {
+  env::StageTimes& times = source_.client().times();
+  const env::StageTimer timer(times, env::Stage::kChecks);
   Push::Pusher pusher = PusherOf(services_, context_, runs_scripts_);
+  if (pusher.scripts) {
+    pusher.scripts = [&times, run = std::move(pusher.scripts)](const hooks::Scripts::Push& push) {
+      const std::chrono::nanoseconds began = times.elapsed();
+      Result<hooks::Scripts::Verdict> verdict = run(push);
+      const std::chrono::nanoseconds taken = times.elapsed() - began;
+      times.Add(env::Stage::kScripts, taken);
+      times.Add(env::Stage::kChecks, -taken);
+      return verdict;
+    };
+  }
   pusher.is_tentative = tentative_;
   pusher.gate = gate_;
   push_->CloseQuarantine();
@@ -212,9 +226,11 @@ void PushSession::StageAndCommit(Callback<Attempt> done) {
   // From here on, only OnGone() can still cancel the push.
   const auto start = [&] {
     QUORATE_FAULT("http.before_commit");
+    env::StageTimes& times = source_.client().times();
     return repository_->transactions().Commit(
-        std::move(transaction),
-        [done = std::move(done)](Result<txn::CommitOutcome> outcome) mutable {
+        std::move(transaction), [done = std::move(done), &times, began = times.elapsed()](
+                                    Result<txn::CommitOutcome> outcome) mutable {
+          times.Add(env::Stage::kReplication, times.elapsed() - began);
           Attempt attempt{.proposed = true};
           if (outcome) {
             attempt.outcome = std::optional(*std::move(outcome));

@@ -40,6 +40,7 @@ Push::Pusher PusherOf(const Services& services, const RequestContext& context, b
                         return table.IsAmong(context.caller, holders);
                       }};
   pusher.table = &table;
+  pusher.refs = context.caller.refs;
   pusher.now = services.deps.node.wall_clock().Now();
   if (!context.is_gitlab) {
     pusher.lfs.is_lock_owner = [&table, &context](const txn::LfsLockOwner& owner) {

@@ -111,6 +111,7 @@ Result<txn::Snapshot> Worker::CurrentSnapshot(txn::TransactionManager& transacti
   if (transactions.CurrentLsn()) {
     return transactions.LocalSnapshot();
   }
+  const env::StageTimer timer(client_.times(), env::Stage::kReplication);
   return fiber_.Await<Result<txn::Snapshot>>(
       [&transactions] { return TakeSnapshot(transactions); });
 }
@@ -119,6 +120,7 @@ Result<txn::Snapshot> Worker::SnapshotOf(cluster::Repository& repository) {
   if (!ReadsStale(repository)) {
     return CurrentSnapshot(repository.transactions());
   }
+  const env::StageTimer timer(client_.times(), env::Stage::kReplication);
   return fiber_.Await<Result<txn::Snapshot>>([&repository] { return TakeSnapshot(repository); });
 }
 

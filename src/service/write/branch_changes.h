@@ -65,13 +65,15 @@ class BranchChanges {
   // Returns the tip if that has the source already. kConflict: the merge is not clean, or no fast-forward as required.
   Result<git::ObjectId> Merge(const BranchBase& base, const BranchMerge& merge) const;
 
+  // Returns the commit that a revision names for this caller.
+  Result<git::ObjectId> Resolve(const BranchBase& base, std::string_view revision) const;
+
   // Lines about the files of the last Commit().
   std::string Warnings() const;
 
  private:
   Result<std::optional<git::ObjectId>> ParentOf(const BranchBase& base,
                                                 const FilesCommit& commit) const;
-  Result<git::ObjectId> Resolve(const BranchBase& base, std::string_view revision) const;
   Error NoBranch(std::string_view advice) const;
 
   Worker& worker_;

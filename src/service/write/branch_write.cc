@@ -233,6 +233,7 @@ Result<std::shared_ptr<ProposedCommit>> BranchWriter::Propose(const txn::Snapsho
 Result<std::shared_ptr<ProposedCommit>> BranchWriter::ProposePack(const git::ObjectId& tip,
                                                                   const git::ObjectId& commit,
                                                                   std::string_view pack) {
+  const env::StageTimer timer(worker_.client().times(), env::Stage::kChecks);
   Push push(repository_, AtomicRequest({{.old_id = tip, .new_id = commit, .ref = write_.branch}}),
             *context_.forwarded_transaction, txn::NamedBy::kServer);
   push.BuildOn([this](const git::ObjectId& id) { return queue_.Find(id); });
@@ -405,11 +406,13 @@ Result<txn::Snapshot> BranchWriter::KnownSnapshot() {
   if (transactions_.CurrentLsn()) {
     return transactions_.LocalSnapshot();
   }
+  const env::StageTimer timer(worker_.client().times(), env::Stage::kReplication);
   return worker_.fiber().AwaitCall<Result<txn::Snapshot>>(
       [this](Callback<Result<txn::Snapshot>> done) { transactions_.ReadKnown(std::move(done)); });
 }
 
 ProposedCommit::Outcome BranchWriter::Await(ProposedCommit& proposal) {
+  const env::StageTimer timer(worker_.client().times(), env::Stage::kReplication);
   return worker_.fiber().AwaitCall<ProposedCommit::Outcome>(
       [&proposal](Callback<ProposedCommit::Outcome> done) { proposal.Await(std::move(done)); });
 }

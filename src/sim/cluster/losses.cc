@@ -231,6 +231,7 @@ bool SimulationRun::Recover(const std::map<PartitionId, std::vector<NodeId>>& in
 // Nothing is promised any more of a repository that is gone with all its replicas.
 void SimulationRun::Forgive(const cluster::RecoveryPlan& plan) {
   rules_.clear();
+  rules_in_feed_.clear();
   for (const auto& repository : place_.repositories()) {
     const auto group = std::ranges::find(plan.groups, repository->partition.load(),
                                          &cluster::RecoveryPlan::Group::partition);
@@ -299,6 +300,7 @@ void SimulationRun::SplitHistory() {
   old->CutPower(prng_);
   old->RestoreDisk();
   rules_.clear();
+  rules_in_feed_.clear();
   may_harm_ = false;
   place_.disks_meant = 0;
   for (const auto& repository : place_.repositories()) {

@@ -261,6 +261,7 @@ class SimulationRun {
   std::vector<SimulatedArchive::Moment> moments_;  // One after each event.
   // By prefix: whether its rule was acknowledged. A recovery may lose them.
   std::map<std::string, std::shared_ptr<std::atomic<bool>>> rules_;
+  std::map<std::string, bool> rules_in_feed_;  // Whether the feed was on when the rule was added.
 
   // Until the cluster is at rest again:
   bool may_harm_ = false;  // Every group survives the loss of a disk.

@@ -17,6 +17,7 @@
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/formats/state_keys.h"
 #include "txn/lfs_records.h"
+#include "txn/stamped_key.h"
 
 namespace quorate::txn::internal {
 namespace {
@@ -125,7 +126,7 @@ class ChangeApplier {
   }
 
   Status operator()(const KeyChange& change) {
-    std::string key = UserKey(state_.storage_id(), change.key);
+    std::string key = UserKey(state_.storage_id(), StoredKeyOf(change.key, lsn_));
     const auto bytes = QUORATE_TRY(state_.Get(key));
     std::optional<std::string> before;
     if (bytes) {
@@ -330,7 +331,8 @@ Status Applier::StageEntry(ApplyItem& item, const OnStaged& on_staged) {
   std::vector<KeyUpdate> updates;
   for (const Change& change : item.record->changes) {
     if (const auto* key = std::get_if<KeyChange>(&change); key != nullptr && on_keys_) {
-      updates.push_back({.key = key->key, .value = key->after, .before = key->before});
+      updates.push_back(
+          {.key = StoredKeyOf(key->key, lsn), .value = key->after, .before = key->before});
     }
   }
   if (!updates.empty()) {

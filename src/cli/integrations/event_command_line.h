@@ -1,0 +1,10 @@
+// The command `quorate events`.
+#pragma once
+
+#include "cli/common/command_line.h"
+
+namespace quorate::cli {
+
+void AddEventCommand(CommandLine& line);
+
+}  // namespace quorate::cli

@@ -46,6 +46,7 @@ test_expect_success 'the list has the repositories, and on request the deleted o
   lacks_gone() { lists && test_must_fail grep gone listed; } && eventually lacks_gone && lists --long && grep gone listed'
 
 test_expect_success 'a deleted repository comes back' '
+  quorate repo restore gone --as gone && same "$(refs "$url/gone.git" | wc -l)" 2 && quorate repo delete gone && eventually lacks_gone &&
   test_must_fail quorate repo restore gone --as gone 2>said && grep "before it was deleted" said &&
   quorate repo restore gone --until "$(<"$work/kept")" --as gone && same "$(refs "$url/gone.git" | wc -l)" 2'
 

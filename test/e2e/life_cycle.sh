@@ -14,6 +14,7 @@ remote() { printf 'http://any:%s@%s/%s.git' "$QUORATE_TOKEN" "${url#http://}" "$
 # ask PATH [curl options]: prints the status, and keeps the answer.
 ask() { curl --silent --output answer --write-out '%{http_code}' --oauth2-bearer "$QUORATE_TOKEN" "${@:2}" "$url/api/v1/repositories$1"; }
 value() { python3 -c "import json; answer = json.load(open('answer')); print($1)"; }
+is_unlisted() { "$QUORATE" backup list "$work/archive" >listed && ! grep "$1" listed; }
 named() { printf 'Quorate-Transaction: %032d' "$1"; }
 
 admin=$(quorate user create ann --admin | token_in) && export QUORATE_TOKEN=$admin && backend=$(quorate user create backend --robot | token_in) &&
@@ -30,7 +31,7 @@ test_expect_success 'one without history begins with a new commit, also in its b
   same "$(ask /templates/shop.git/fork --json "{\"name\":\"apps/new\",\"rev\":\"v2\",\"history\":false,\"message\":\"Begin\"}")" 201 &&
   git clone --quiet "$(remote apps/new)" new && same "$(git -C new log --format="%an %s %T")" "backend Begin $(git -C w rev-parse "v2^{tree}")" &&
   test_must_fail git -C new fetch origin "$(git -C w rev-parse v2)" && test_commit new own && git -C new push --quiet && quorate repo fsck apps/new &&
-  quorate repo delete apps/new && quorate repo restore apps/new --as apps/new && git clone --quiet "$(remote apps/new)" back && git -C back fsck --strict &&
+  quorate repo delete apps/new && eventually is_unlisted apps/new && quorate repo restore apps/new --as apps/new && git clone --quiet "$(remote apps/new)" back && git -C back fsck --strict &&
   same "$(git -C back rev-parse HEAD)" "$(git -C new rev-parse HEAD)" && test_must_fail git -C back fetch origin "$(git -C w rev-parse v2)"'
 
 test_expect_success 'a restored fork shares the files of its origin again' '

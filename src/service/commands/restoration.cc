@@ -17,6 +17,7 @@
 #include "base/field_error.h"
 #include "cluster/common/replica_holds.h"
 #include "cluster/common/versions.h"
+#include "cluster/meta/event_feed.h"
 #include "env/wait.h"
 #include "env/wall_clock.h"
 #include "git/object/lfs_pointer.h"
@@ -95,6 +96,52 @@ Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
   return Error(Code::kNotFound, "the archive has no repository " + from +
                                     " at that time; name a time after it was created, and before "
                                     "it was deleted. `quorate backup list` shows both");
+}
+
+struct Found {
+  archive::Contents contents;
+  archive::ArchivedRepository archived;
+};
+
+// The feed tells when the manifests last had the name. That moment does not limit the repository's changes.
+// Of two deletions, the later one may be that of an unfinished restore, so the caller must choose.
+Result<std::optional<Found>> FindDeleted(cluster::Node& node, const archive::ArchiveFiles& files,
+                                         const std::string& name, archive::Until until) {
+  std::vector<access::Event> deletions;
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  QUORATE_TRY(cluster::ForEachEventAfter(meta, "", [&](std::string_view, access::Event event) {
+    if (event.type == "repository.deleted" && event.scope == name) {
+      deletions.push_back(std::move(event));
+    }
+    return deletions.size() < 2;
+  }));
+  if (deletions.size() != 1) {
+    return std::optional<Found>();
+  }
+  until.unix_micros = deletions.front().time_unix_micros - 1;
+  until.is_approximate = true;  // The partition shows whether the manifest is the right one.
+  archive::Contents contents = QUORATE_TRY(archive::ReadContentsWith(files, until, name));
+  const auto listed = std::ranges::find(contents.repositories, deletions.front().partition,
+                                        &archive::ArchivedRepository::partition);
+  if (listed == contents.repositories.end()) {
+    return std::optional<Found>();
+  }
+  archive::ArchivedRepository archived = archive::ForRestoreAlone(contents, *listed);
+  return std::optional(Found{std::move(contents), std::move(archived)});
+}
+
+Result<Found> FindSource(cluster::Node& node, const archive::ArchiveFiles& files,
+                         const std::string& name, const archive::Until& until) {
+  archive::Contents contents = QUORATE_TRY(ReadContentsFor(node, files, name, until));
+  Result<archive::ArchivedRepository> archived = FindArchived(node, files, contents, name, until);
+  if (!archived && archived.error().code() == Code::kNotFound && until.is_own_archive &&
+      until.unix_micros == archive::kLatest && !node.catalog().Knows(name)) {
+    if (std::optional<Found> deleted = QUORATE_TRY(FindDeleted(node, files, name, until))) {
+      return *std::move(deleted);
+    }
+  }
+  QUORATE_TRY(archived);
+  return Found{std::move(contents), *std::move(archived)};
 }
 
 // The manifest has a purge only some time after this node.
@@ -260,10 +307,8 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
   }
   archive::ArchiveFiles files =
       QUORATE_TRY(archive::ArchiveFiles::Open(place, services.deps.files));
-  const archive::Contents contents =
-      QUORATE_TRY(ReadContentsFor(services.deps.node, files, source.name, until));
-  archive::ArchivedRepository archived =
-      QUORATE_TRY(FindArchived(services.deps.node, files, contents, source.name, until));
+  auto [contents, archived] =
+      QUORATE_TRY(FindSource(services.deps.node, files, source.name, until));
   QUORATE_TRY(AuthorizeArchived(services.deps.node, context, name, archived));
   std::map<std::string, Lsn> hooks;
   if (TakesWaitingEvents(services.deps.node, archived, until, name)) {

@@ -46,18 +46,20 @@ def call[T](request: Request[T], token: str = TOKEN) -> T:
     raise TimeoutError("no node has served the request")
 
 
-def write[T](request: Request[T], token: str) -> T:
-    """All attempts have the same transaction id, so the write lands once."""
-    return call(partial(request, quorate_transaction=secrets.token_hex(16)), token)
-
-
-def ensure[T](request: Request[T], code_if_done: str = "already_exists") -> None:
-    """An attempt whose answer was lost may have done the work."""
+def attempt[T](request: Request[T], code: str) -> bool:
+    """Returns False for the refusal that an earlier attempt causes if its answer was lost."""
     try:
         call(request)
     except Refused as refusal:
-        if refusal.args[0] != code_if_done:
+        if refusal.args[0] != code:
             raise
+        return False
+    return True
+
+
+def create[T](request: Request[T], unique_name: str) -> None:
+    while not attempt(request, "already_exists"):  # A lost node may have left it unfinished.
+        attempt(partial(delete_repository.sync_detailed, unique_name), "not_found")
 
 
 def mint_token(repository: str) -> str:
@@ -68,24 +70,28 @@ def mint_token(repository: str) -> str:
 
 
 template, name = sys.argv[1], f"apps/{secrets.token_hex(8)}"
-ensure(partial(fork.sync_detailed, template, body=models.ForkBody(name)))
-ensure(partial(create_consumer.sync_detailed, name, body=models.CreateConsumerBody("indexer")))
+copy = f"{name}-restored"
+create(partial(fork.sync_detailed, template, body=models.ForkBody(name)), name)
+attempt(partial(create_consumer.sync_detailed, name, body=models.CreateConsumerBody("indexer")), "already_exists")
 agent = mint_token(name)
 print(f"forked {template} to {name}", flush=True)
 
-for step in range(1, 11):
+for step in range(1, 11):  # All attempts of a write have the same transaction id, so it lands once.
     files = [models.FileAction(path="notes.md", content=f"Step {step}\n")]
     commit = models.NewCommit(branch="agent", start="main", message=f"Take step {step}", files=files)
-    print("committed", write(partial(commit_files.sync_detailed, name, body=commit), agent).commit, flush=True)
-print("merged", write(partial(merge.sync_detailed, name, body=models.NewMerge(branch="main", source="agent")), agent).commit)
+    print(
+        "committed", call(partial(commit_files.sync_detailed, name, body=commit, quorate_transaction=secrets.token_hex(16)), agent).commit, flush=True
+    )
+into_main = models.NewMerge(branch="main", source="agent")
+print("merged", call(partial(merge.sync_detailed, name, body=into_main, quorate_transaction=secrets.token_hex(16)), agent).commit)
 
 changes = call(partial(show_changes.sync_detailed, name, consumer="indexer")).changes
 call(partial(acknowledge.sync_detailed, name, "indexer", body=models.AcknowledgeBody(changes[-1].lsn)))
 print("indexed", sum(len(change.refs) for change in changes), "updates")
 print("repacked", call(partial(repack.sync_detailed, name, body=models.RepackBody())).objects, "objects")
 
-ensure(partial(delete_repository.sync_detailed, name), "not_found")
-ensure(partial(restore.sync_detailed, f"{name}-restored", body=models.RestoreBody(name)))
-print("restored", call(partial(show_text.sync_detailed, f"{name}-restored", path="notes.md")).text, end="")
-ensure(partial(delete_repository.sync_detailed, f"{name}-restored"), "not_found")
+attempt(partial(delete_repository.sync_detailed, name), "not_found")
+create(partial(restore.sync_detailed, copy, body=models.RestoreBody(name, until_unix_micros=changes[-1].time_unix_micros)), copy)
+print("restored", call(partial(show_text.sync_detailed, copy, path="notes.md")).text, end="")
+attempt(partial(delete_repository.sync_detailed, copy), "not_found")
 print("deleted", name)

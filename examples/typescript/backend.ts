@@ -14,7 +14,7 @@ const randomId = () => randomBytes(16).toString("hex");
 /** Sends the request to one node after the other, until the answer is final. A refusal has its code as `cause`. */
 async function call<T>(send: Send<T>, token = process.env.QUORATE_TOKEN): Promise<T> {
   const headers = { Accept: "application/json", Authorization: `Bearer ${token}` };
-  for (let attempt = 0; attempt < 120; attempt++) {
+  for (let round = 0; round < 120; round++) {
     const answer = await send(createClient({ baseUrl: servers[0], headers })).catch((lost: Error) => lost);
     if (!(answer instanceof Error)) {
       if (answer.data !== undefined) return answer.data;
@@ -29,11 +29,18 @@ async function call<T>(send: Send<T>, token = process.env.QUORATE_TOKEN): Promis
   throw new Error("no node has served the request");
 }
 
-/** An attempt whose answer was lost may have done the work. */
-async function ensure<T>(send: Send<T>, codeIfDone = "already_exists"): Promise<void> {
-  await call(send).catch((refusal: Error) => {
-    if (refusal.cause !== codeIfDone) throw refusal;
-  });
+/** Returns false for the refusal that an earlier attempt causes if its answer was lost. */
+function attempt<T>(send: Send<T>, code: string): Promise<boolean> {
+  return call(send).then(
+    () => true,
+    (refusal: Error) => (refusal.cause === code ? false : Promise.reject(refusal)),
+  );
+}
+
+const remove = (repository: string) => attempt((api) => api.DELETE(REPOSITORY, { params: { path: { repository } } }), "not_found");
+
+async function create<T>(send: Send<T>, uniqueName: string): Promise<void> {
+  while (!(await attempt(send, "already_exists"))) await remove(uniqueName); // A lost node may have left it unfinished.
 }
 
 /** Each attempt takes a new name. A token whose answer was lost expires unused. */
@@ -50,8 +57,8 @@ async function mintToken(scope: string): Promise<string> {
 const template = process.argv[2]!;
 const name = `apps/${randomId()}`;
 const path = { repository: name };
-await ensure((api) => api.POST(`${REPOSITORY}/fork`, { params: { path: { repository: template } }, body: { name } }));
-await ensure((api) => api.POST(`${REPOSITORY}/consumers`, { params: { path }, body: { name: "indexer" } }));
+await create((api) => api.POST(`${REPOSITORY}/fork`, { params: { path: { repository: template } }, body: { name } }), name);
+await attempt((api) => api.POST(`${REPOSITORY}/consumers`, { params: { path }, body: { name: "indexer" } }), "already_exists");
 const agent = await mintToken(name);
 console.log(`forked ${template} to ${name}`);
 
@@ -67,16 +74,17 @@ console.log("merged", (await call((api) => api.POST(`${REPOSITORY}/merges`, merg
 
 const consumer = "indexer";
 const { changes } = await call((api) => api.GET(`${REPOSITORY}/changes`, { params: { path, query: { consumer } } }));
-const body = { lsn: changes.at(-1)!.lsn };
-await call((api) => api.POST(`${REPOSITORY}/consumers/{consumer}/ack`, { params: { path: { ...path, consumer } }, body }));
+const { lsn, time_unix_micros } = changes.at(-1)!;
+await call((api) => api.POST(`${REPOSITORY}/consumers/{consumer}/ack`, { params: { path: { ...path, consumer } }, body: { lsn } }));
 console.log(`indexed ${changes.flatMap((change) => change.refs).length} updates`);
 const { objects } = await call((api) => api.POST(`${REPOSITORY}/gc`, { params: { path }, body: {} }));
 console.log(`repacked ${objects} objects`);
 
 const copy = { path: { repository: `${name}-restored` } };
-await ensure((api) => api.DELETE(REPOSITORY, { params: { path } }), "not_found");
-await ensure((api) => api.POST(`${REPOSITORY}/restore`, { params: copy, body: { from: name } }));
+const source = { from: name, until_unix_micros: time_unix_micros };
+await remove(name);
+await create((api) => api.POST(`${REPOSITORY}/restore`, { params: copy, body: source }), copy.path.repository);
 const { text } = await call((api) => api.GET(`${REPOSITORY}/text`, { params: { ...copy, query: { path: "notes.md" } } }));
 console.log("restored", text?.trim());
-await ensure((api) => api.DELETE(REPOSITORY, { params: copy }), "not_found");
+await remove(copy.path.repository);
 console.log("deleted", name);

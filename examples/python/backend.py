@@ -51,13 +51,15 @@ def write[T](request: Request[T], token: str = TOKEN) -> T:
     return call(partial(request, quorate_transaction=secrets.token_hex(16)), token)
 
 
-def ensure[T](request: Request[T], code_if_done: str = "already_exists") -> None:
-    """An attempt whose answer was lost may have done the work."""
+def attempt[T](request: Request[T], code: str) -> bool:
+    """Returns False for the refusal that an earlier attempt causes if its answer was lost."""
     try:
         call(request)
     except Refused as refusal:
-        if refusal.args[0] != code_if_done:
+        if refusal.args[0] != code:
             raise
+        return False
+    return True
 
 
 def mint_token(repository: str) -> str:
@@ -69,7 +71,7 @@ def mint_token(repository: str) -> str:
 
 template, name = sys.argv[1], f"apps/{secrets.token_hex(8)}"
 write(partial(fork.sync_detailed, template, body=models.ForkBody(name, history=False)))
-ensure(partial(create_consumer.sync_detailed, name, body=models.CreateConsumerBody("indexer")))
+attempt(partial(create_consumer.sync_detailed, name, body=models.CreateConsumerBody("indexer")), "already_exists")
 agent = mint_token(name)
 print(f"forked {template} to {name}", flush=True)
 
@@ -84,8 +86,10 @@ call(partial(acknowledge.sync_detailed, name, "indexer", body=models.Acknowledge
 print("indexed", sum(len(change.refs) for change in changes), "updates")
 print("repacked", call(partial(repack.sync_detailed, name, body=models.RepackBody())).objects, "objects")
 
-ensure(partial(delete_repository.sync_detailed, name), "not_found")
-ensure(partial(restore.sync_detailed, f"{name}-restored", body=models.RestoreBody(name)))
-print("restored", call(partial(show_text.sync_detailed, f"{name}-restored", path="notes.md")).text, end="")
-ensure(partial(delete_repository.sync_detailed, f"{name}-restored"), "not_found")
+copy = f"{name}-restored"
+attempt(partial(delete_repository.sync_detailed, name), "not_found")
+while not attempt(partial(restore.sync_detailed, copy, body=models.RestoreBody(name)), "already_exists"):
+    attempt(partial(delete_repository.sync_detailed, copy), "not_found")  # A lost node may have left it unfinished.
+print("restored", call(partial(show_text.sync_detailed, copy, path="notes.md")).text, end="")
+attempt(partial(delete_repository.sync_detailed, copy), "not_found")
 print("deleted", name)

@@ -109,7 +109,7 @@ TEST_F(NodeAccessTest, ARevokedTokenChangesNothingThoughItWasAcceptedBefore) {
   const std::string lost = changes().CreateToken({.user = "ann", .name = "lost"}).value();
   const access::Caller caller = table().Authenticate(lost).value();
   access::AccessChanges by_caller = changes();
-  by_caller.OnBehalfOf(table(), caller, [] { return Ok(); });
+  by_caller.OnBehalfOf(caller, {}, [] { return Ok(); });
   ASSERT_TRUE(by_caller.CreateGroup("before"));
   ASSERT_TRUE(changes().RevokeToken("ann", "lost"));
   EXPECT_EQ(by_caller.CreateToken({.user = "ann", .name = "again"}).error().code(),
@@ -123,7 +123,7 @@ TEST_F(NodeAccessTest, ARightThatEndsDuringAChangeEndsTheChange) {
   ASSERT_TRUE(changes().Grant("devs", "team/", Level::kAdmin));
   const access::Caller bob{.user = "bob"};
   access::AccessChanges by_bob = changes();
-  by_bob.OnBehalfOf(table(), bob, [&]() -> Status {
+  by_bob.OnBehalfOf(bob, {}, [&]() -> Status {
     if (table().LevelOf(bob, "team/") < Level::kAdmin) {
       return Error(Code::kPermissionDenied, "no longer");
     }
@@ -136,13 +136,13 @@ TEST_F(NodeAccessTest, ARightThatEndsDuringAChangeEndsTheChange) {
 TEST_F(NodeAccessTest, AClientFromBeforeTheFirstUserChangesNothing) {
   const access::Caller stranger{.unrestricted = true};
   access::AccessChanges by_stranger = changes();
-  by_stranger.OnBehalfOf(table(), stranger, [] { return Ok(); });
+  by_stranger.OnBehalfOf(stranger, {}, [] { return Ok(); });
   EXPECT_EQ(by_stranger.CreateUser({.name = "eve", .administrator = true}).error().code(),
             Code::kUnauthenticated);
 
   const access::Caller root{.unrestricted = true, .on_socket = true};
   access::AccessChanges by_root = changes();
-  by_root.OnBehalfOf(table(), root, [] { return Ok(); });
+  by_root.OnBehalfOf(root, {}, [] { return Ok(); });
   EXPECT_TRUE(by_root.CreateUser({.name = "bob"}));
 }
 

@@ -130,8 +130,12 @@ TEST_F(WebhooksTest, AWebhookGetsExactlyTheLaterPushesWhateverTheClockShows) {
 
 TEST_F(WebhooksTest, AWebhookWithoutAnEpochLosesNoLaterPushToAClock) {
   ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
-  ASSERT_TRUE(access::AccessChanges(world_.node->meta(), world_.random, world_.wall, "test")
-                  .AddWebhook("ci", {.url = server_.url()}));
+  const auto add_by = [this](const env::WallClock& clock) {
+    return access::AccessChanges(world_.node->meta(), world_.random, clock, world_.node->access(), "test",
+                                 [](txn::Transaction&, const access::Event&) { return Ok(); })
+        .AddWebhook("ci", {.url = server_.url()});
+  };
+  ASSERT_TRUE(add_by(world_.wall));
   world_.clock.ahead = -std::chrono::days(1);
   Push({"refs/tags/a"}, "text");
   world_.clock.ahead = std::chrono::days(0);
@@ -178,9 +182,7 @@ TEST_F(WebhooksWithoutEpochsTest, ALaterRepositoryIsFollowedFromItsStartWhatever
   cluster::SetClock elsewhere;
   elsewhere.ahead = std::chrono::hours(1);
   ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
-  ASSERT_TRUE(
-      access::AccessChanges(world_.node->meta(), world_.random, env::WallClock(elsewhere), "test")
-          .AddWebhook("ci", {.url = server_.url()}));
+  ASSERT_TRUE(add_by(env::WallClock(elsewhere)));
   repository_ = world_.Create("later").value();
   Push({"refs/heads/main"}, "text");
   EXPECT_EQ(State().delivered, Lsn{});

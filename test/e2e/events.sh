@@ -3,7 +3,7 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-receiver_pid='' follower_pid='' receiver_port=$(free_port)
+before='' receiver_pid='' follower_pid='' receiver_port=$(free_port)
 trap 'kill_own $receiver_pid $follower_pid; cleanup' EXIT
 
 # Appends each event of the feed to $work/received once. It fails while $work/received.away exists.

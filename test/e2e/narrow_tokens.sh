@@ -12,6 +12,7 @@ as() { printf 'http://any:%s@%s' "$1" "${url#http://}"; }
 sign() { python3 -B "$source_dir/test/e2e/sign_token.py" "$@"; }
 # ask TOKEN METHOD PATH [BODY]: prints the status, and keeps the answer.
 ask() { curl --silent --output answer --write-out '%{http_code}' --oauth2-bearer "$1" --request "$2" ${4:+--json "$4"} "$url$3"; }
+first=''
 shop=/api/v1/repositories/apps/shop.git
 commit_on() { ask "$1" POST $shop/commits '{"branch":"'"$2"'","start":"main","message":"m","files":[{"path":"f'$RANDOM'","content":"x"}]}'; }
 

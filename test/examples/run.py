@@ -75,7 +75,7 @@ class Follower(threading.Thread):
             for node in self.cluster.nodes:
                 try:
                     response = request(node.http, "GET", f"/api/v1/events?{query}", None, {"Authorization": f"Bearer {self.cluster.token}"})
-                except (OSError, http.client.HTTPException):
+                except OSError, http.client.HTTPException:
                     continue
                 if response.status == 200:
                     page = json.loads(response.body)

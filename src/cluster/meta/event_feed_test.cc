@@ -37,7 +37,7 @@ TEST_F(EventFeedTest, EventsFollowTheOrderOfCommitsAndDoNotConflict) {
   ASSERT_TRUE(feed().Publish({.type = "a"}));
   const std::string end = FindEndOfFeed(Meta()).value();
   txn::TransactionManager& meta = world_.node->meta();
-  txn::Transaction slow = meta.Begin({.isolation = txn::Isolation::kSerializable}).value();
+  txn::Transaction slow = meta.Begin(txn::OneAttempt(txn::Isolation::kSerializable).transaction).value();
   ASSERT_TRUE(feed().Stage(slow, {.type = "c"}));
   ASSERT_TRUE(feed().Stage(slow, {.type = "d"}));
   ASSERT_TRUE(feed().Publish({.type = "b"}));

@@ -101,7 +101,9 @@ class AmRepository {
   // Nothing: a patch must be merged, which Git does only with files that it has checked out before.
   Result<std::optional<git::ObjectId>> Apply(const std::string& mailbox,
                                              const query::Identity& committer) {
-    query::GitCommand am = Command({"am", "--quiet", "--3way", "--", mailbox});
+    // Git would otherwise guess the format, and one of its formats is a list of files to read.
+    query::GitCommand am =
+        Command({"am", "--quiet", "--patch-format=mbox", "--3way", "--", mailbox});
     am.environment = {"GIT_COMMITTER_NAME=" + committer.name,
                       "GIT_COMMITTER_EMAIL=" + committer.email,
                       "GIT_COMMITTER_DATE=@" + committer.Date()};

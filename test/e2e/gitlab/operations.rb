@@ -167,6 +167,13 @@ def files
     git('am', '--3way', input: git('format-patch', '--stdout', 'main..near'))
     same apply['main..near'].branch_update.commit_id, id('HEAD')
   end
+  check('UserApplyPatch reads no file that its input names') do
+    file = File.expand_path('outside.patch')
+    File.write(file, "Outside\n\nFrom: A <a@example.org>\n---\n--- /dev/null\n+++ b/outside\n@@ -0,0 +1 @@\n+text\n")
+    series = "# This series applies on GIT commit #{id('main')}\n#{'../' * 30}#{file}\n"
+    fails_with(GRPC::Internal) { CLIENT.call('UserApplyPatch', [{ header: WHEN.merge(target_branch: 'mail') }, { patches: series }]) }
+    File.delete(file)
+  end
 end
 
 # The packs of a fork have the bytes of its origin's other branches.

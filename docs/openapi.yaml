@@ -39,7 +39,8 @@ tags:
       | 404 | the branch, a revision, an object or a file is missing | for a file: `path` |
       | 409 | the branch does not have the value `old` | `found` |
       | 409 | a file does not have the value `old_blob`, or a file or folder is in the way (`already_exists`) | `path`; with `old_blob`: `found` |
-      | 409 | the merge has conflicts | `conflicts` |
+      | 409 | a merge, a cherry-pick or a revert has conflicts without a resolution | `conflicts` |
+      | 409 | a patch does not apply | |
       | 409 | a reference does not have its old value, its name collides with another, the merge is not a fast-forward, or the id belongs to another write | |
       | 413 | the body has more than 16 MiB, or a quota is exceeded. Push larger files with Git | |
       | 500 | `outcome_unknown`: repeat the request with its id | |
@@ -528,12 +529,13 @@ paths:
       operationId: showTree
       tags: [browsing]
       summary: List a folder
-      description: 'Folders come first.'
+      description: 'Folders come first, unless the list is recursive.'
       parameters:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
         - {$ref: '#/components/parameters/cursor'}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 1000}}
+        - {name: recursive, in: query, description: 'List all that is below the folder, in the order of `git ls-tree -r -t`. It excludes `last_commits`. Beyond 2,000,000 paths the status is 429', schema: {type: boolean, default: false}}
         - {name: last_commits, in: query, description: 'Add `last_commit` to each entry', schema: {type: boolean, default: false}}
         - {name: details, in: query, description: 'Add what links, submodules and LFS pointers stand for', schema: {type: boolean, default: false}}
       responses:
@@ -580,6 +582,9 @@ paths:
         - {$ref: '#/components/parameters/cursor'}
         - {name: base, in: query, description: Leave out the history of this revision, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 500, default: 50}}
+        - {name: author, in: query, description: 'Text of at most 256 bytes that the author''s `NAME <EMAIL>` must contain, in any letter case and after `.mailmap` is applied. A `+` is a space. A page ends after reading 100,000 commits, so it may be empty', schema: {type: string}}
+        - {name: since_unix, in: query, description: 'The earliest time of the committer. Like `git log --since`, the list also omits the ancestors of an earlier commit', schema: {type: integer, minimum: 0}}
+        - {name: until_unix, in: query, description: The latest time of the committer, schema: {type: integer, minimum: 0}}
         - {name: refs, in: query, description: 'Add the branches and tags of each commit. Each page then scans all branches and tags', schema: {type: boolean, default: false}}
         - {name: follow, in: query, description: 'Follow a file past its renames, as `git log --follow` does. That may take seconds in a long history', schema: {type: boolean, default: false}}
       responses:
@@ -621,11 +626,82 @@ paths:
       operationId: merge
       tags: [writing]
       summary: Merge a commit into a branch
-      description: 'The branch must exist. The result is that of `git merge-tree`. If the source is already merged, nothing changes. Commits without a common ancestor are refused. Each merge waits for its own round of replication.'
+      description: |-
+        The branch must exist. The result is that of `git merge-tree`. If the source is already merged, nothing changes. Commits without a common ancestor are refused. Each merge waits for its own round of replication.
+
+        To resolve conflicts, get them from `merge-preview`. Then send `resolutions`, with the preview's `base` as `old` and its `commit` as `source`.
       parameters: [{$ref: '#/components/parameters/transaction'}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewMerge'}}}}
       responses:
         '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/BranchWritten'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/cherry-picks:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: cherryPick
+      tags: [writing]
+      summary: Repeat the change of a commit on a branch
+      description: 'The result is that of `git cherry-pick`. The new commit keeps the author and the message, unless the request has others. If no file would change, no commit is made.'
+      parameters: [{$ref: '#/components/parameters/transaction'}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewReplay'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/BranchWritten'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/reverts:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: revert
+      tags: [writing]
+      summary: Undo the change of a commit on a branch
+      description: 'The result and the default message are those of `git revert`. If no file would change, no commit is made.'
+      parameters: [{$ref: '#/components/parameters/transaction'}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewReplay'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/BranchWritten'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/patches:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: applyPatch
+      tags: [writing]
+      summary: Apply a patch to a branch
+      description: |-
+        With `message`, the patch is a diff and becomes one commit, as with `git apply --cached`. Without it, the patch is the output of `git format-patch`. Each of its up to 1,000 mails becomes a commit with its own author and message, as with `git am --keep-cr`. Either all of them land or none.
+
+        The lines of a patch are those of the stored files, so an LFS file appears as its pointer. A malformed patch gets 400, and one that does not apply gets 409. So does a mail with a malformed diff. The server does not merge a patch whose context has changed. For that, apply it to a new branch whose `start` is the commit on which it was made, and merge that branch.
+
+        A diff is applied without a process if it only adds, changes and deletes text files, and each hunk is at the line that it names.
+      parameters: [{$ref: '#/components/parameters/transaction'}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewPatch'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/BranchWritten'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/tags:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    post:
+      operationId: createTag
+      tags: [writing]
+      summary: Create an annotated tag
+      description: 'The tag is not signed. To create a lightweight tag, or to delete a tag, use `POST …/refs`.'
+      parameters: [{$ref: '#/components/parameters/transaction'}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: '#/components/schemas/NewTag'}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/TagWritten'}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/repositories/{repository}.git/merge-preview:
+    parameters: [{$ref: '#/components/parameters/repository'}]
+    get:
+      operationId: previewMerge
+      tags: [browsing]
+      summary: Show what a merge would do
+      description: 'The route merges `rev` into `base` as `git merge-tree` does, and stores nothing. It does not ask rules or scripts. It needs a process if both sides have changed a path, or if they have several merge bases. Commits without a common ancestor get 400. Each page repeats the merge, and ends after 4 MiB of text.'
+      parameters:
+        - {$ref: '#/components/parameters/rev'}
+        - {name: base, in: query, required: true, description: 'The branch that would get the merge, or another revision', schema: {type: string}}
+        - {$ref: '#/components/parameters/cursor'}
+        - {name: limit, in: query, description: Conflicts, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {$ref: '#/components/schemas/MergePreview'}}}}
         default: {$ref: '#/components/responses/Error'}
   /api/v1/repositories/{repository}.git/diff:
     parameters: [{$ref: '#/components/parameters/repository'}]
@@ -734,7 +810,8 @@ paths:
         - {$ref: '#/components/parameters/rev'}
         - {$ref: '#/components/parameters/path'}
         - {$ref: '#/components/parameters/cursor'}
-        - {name: q, in: query, required: true, description: 'Literal text of at most 256 bytes, in which `+` is a space', schema: {type: string, minLength: 1}}
+        - {name: q, in: query, required: true, description: 'Text of at most 256 bytes, in which `+` is a space', schema: {type: string, minLength: 1}}
+        - {name: regex, in: query, description: '`q` is a regular expression of RE2 that matches within a line, or within a path. It has no backreferences, lookaround, `\A`, `\z` or `\C`, and gets 400 if it compiles to more than 4,000 instructions. A page reads less for a complex one. A file is skipped if the bytes of one line, multiplied by the instructions, exceed about 130 million', schema: {type: boolean, default: false}}
         - {name: in, in: query, description: '`names` finds the paths that contain all words of `q`', schema: {type: string, enum: [content, names], default: content}}
         - {name: match_case, in: query, schema: {type: boolean, default: false}}
         - {name: limit, in: query, description: Files, schema: {type: integer, minimum: 1, maximum: 1000, default: 50}}
@@ -2433,7 +2510,7 @@ components:
       type: object
       required: [skipped, files]
       properties:
-        skipped: {type: integer, description: 'The number of files of more than 8 MiB that this page has left out'}
+        skipped: {type: integer, description: 'The number of files that this page has left out, because they have more than 8 MiB or a line that is too long for the pattern'}
         files:
           type: array
           items:
@@ -2446,7 +2523,7 @@ components:
               line_count: {type: integer, description: 'The number of all lines that match'}
               lines:
                 type: array
-                description: '`before` and `after` have about 200 bytes each, and `cut` is true if the line is longer'
+                description: '`before` and `after` have about 200 bytes each, and `match` at most 1,024. `cut` is true if the line is longer'
                 items: {type: object, required: [number, before, match, after, cut], properties: {number: {type: integer}, before: {type: string}, match: {type: string}, after: {type: string}, cut: {type: boolean}}}
     Person:
       type: object
@@ -2524,7 +2601,7 @@ components:
         branch: {type: string, description: 'A name, or a full name below `refs/heads/`'}
         branch_escaped: {type: string}
         old: {$ref: '#/components/schemas/IdOrNull'}
-        message: {type: string, description: 'A merge has the default `Merge ''SOURCE'' into ''BRANCH''`'}
+        message: {type: string, description: 'A merge has the default `Merge ''SOURCE'' into ''BRANCH''`, and a squash the same with `Squash`'}
         author: {$ref: '#/components/schemas/NewPerson'}
         committer: {$ref: '#/components/schemas/NewPerson'}
     FileAction:
@@ -2539,6 +2616,7 @@ components:
         content: {type: string, description: 'This or `content_base64` is required for `write`, `create` and `update`, and optional for `move`'}
         content_base64: {type: string, format: byte, description: 'It may have line breaks and lack its padding. Wrong padding gets 400'}
         executable: {type: boolean, description: 'Required for `chmod`. Without it a file keeps its mode'}
+        link: {type: boolean, description: 'With true, the file becomes a symbolic link, and the content is its target of 1 to 4,095 bytes. With false, a link becomes a regular file. Both need a content. Without it a file keeps its type'}
         keep_folder: {type: boolean, description: 'With false, `create` and `move` replace a folder or a submodule at `path`, with all its files. With true, `delete` answers 409 for one. Default: true for `write`, `create` and `move`'}
         old_blob: {$ref: '#/components/schemas/IdOrNull'}
     NewCommit:
@@ -2555,8 +2633,9 @@ components:
       description: Needs source or source_escaped
       allOf:
         - {$ref: '#/components/schemas/BranchWrite'}
+        - {$ref: '#/components/schemas/Resolutions'}
         - type: object
-          properties: {source: {type: string, description: 'A revision'}, source_escaped: {type: string}, fast_forward: {type: string, enum: [never, allow, only], description: '`never`, the default, always makes a merge commit. `allow` fast-forwards if possible. `only` fails unless it can fast-forward'}}
+          properties: {source: {type: string, description: 'A revision'}, source_escaped: {type: string}, squash: {type: boolean, description: 'With true, the source does not become a parent, as with `git merge --squash`. If no file would change, no commit is made. Like `resolutions`, it excludes a fast-forward'}, fast_forward: {type: string, enum: [never, allow, only], description: '`never`, the default, always makes a merge commit. `allow` fast-forwards if possible. `only` fails unless it can fast-forward'}}
     RefMoves:
       type: object
       required: [refs]
@@ -2569,6 +2648,86 @@ components:
             type: object
             required: [old, new]
             properties: {ref: {type: string}, ref_escaped: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, new: {$ref: '#/components/schemas/IdOrNull'}}
+    Resolution:
+      description: 'The resolution needs `path` or `path_escaped`'
+      type: object
+      properties:
+        action: {type: string, enum: [write, ours, theirs, delete], description: '`write`, the default, gives the file a content. `ours` takes the whole file of the branch and `theirs` that of the other side, and both delete it if that side has none. Where renames collide, a side can have conflict markers itself, and taking it gets 400'}
+        path: {type: string}
+        path_escaped: {type: string}
+        content: {type: string, description: 'This or `content_base64` is required for `write`'}
+        content_base64: {type: string, format: byte}
+    Resolutions:
+      type: object
+      properties:
+        resolutions: {type: array, minItems: 1, maxItems: 1000, description: 'One item for each path that is in conflict, and for no other. It needs `old`, and a full id as `source` or `commit`, so that it cannot undo a later change', items: {$ref: '#/components/schemas/Resolution'}}
+        apply_attributes: {type: boolean, description: 'False stores the content of a resolution as it is, instead of what `git add` would. Default: true'}
+    NewReplay:
+      description: Needs commit or commit_escaped
+      allOf:
+        - {$ref: '#/components/schemas/BranchWrite'}
+        - {$ref: '#/components/schemas/Resolutions'}
+        - type: object
+          properties:
+            commit: {type: string, description: A revision}
+            commit_escaped: {type: string}
+            mainline: {type: integer, minimum: 1, description: 'The parent against which the change of a merge commit counts. Default: 1'}
+            start: {type: string, description: 'The revision from which the branch starts if it does not exist'}
+            start_escaped: {type: string}
+    NewPatch:
+      description: Needs patch or patch_base64
+      allOf:
+        - {$ref: '#/components/schemas/BranchWrite'}
+        - type: object
+          properties:
+            patch: {type: string}
+            patch_base64: {type: string, format: byte}
+            start: {type: string, description: 'The revision from which the branch starts if it does not exist'}
+            start_escaped: {type: string}
+    NewTag:
+      description: 'The request needs `tag` and `target`, or their escaped forms. The tag must not exist, unless `old` is its present id. The default `tagger` is the user''s name without an address.'
+      type: object
+      required: [message]
+      properties:
+        tag: {type: string, description: 'A name, or a full name below `refs/tags/`'}
+        tag_escaped: {type: string}
+        target: {type: string, description: 'A revision. The tag points at its commit'}
+        target_escaped: {type: string}
+        old: {$ref: '#/components/schemas/IdOrNull'}
+        message: {type: string}
+        tagger: {$ref: '#/components/schemas/NewPerson'}
+    TagWritten:
+      description: '`id` is the new tag object, and `old` the value before'
+      allOf:
+        - {$ref: '#/components/schemas/Written'}
+        - {type: object, required: [id, old, ref, ref_escaped], properties: {id: {type: string}, old: {$ref: '#/components/schemas/IdOrNull'}, ref: {type: string}, ref_escaped: {type: string}}}
+    ConflictSide: {type: object, nullable: true, description: Null if this side lacks the path, required: [mode, id], properties: {mode: {type: string}, id: {type: string}}}
+    Conflict:
+      type: object
+      description: '`ours` is the version of `base`, and `theirs` that of `rev`. A file that gives way to a folder or to another type of file has the path `PATH~COMMIT`'
+      required: [path, path_escaped, ancestor, ours, theirs, text]
+      properties:
+        path: {type: string}
+        path_escaped: {type: string}
+        ancestor: {$ref: '#/components/schemas/ConflictSide'}
+        ours: {$ref: '#/components/schemas/ConflictSide'}
+        theirs: {$ref: '#/components/schemas/ConflictSide'}
+        text: {type: string, nullable: true, description: 'The file as the merge leaves it, with markers that name the two commits. Null if there is no file, or if it is binary, not UTF-8 or larger than 1 MiB'}
+    MergePreview:
+      type: object
+      required: [repository, head, commit, base, merge_base, result, tree, conflict_count, conflicts, next]
+      properties:
+        repository: {type: string, description: The present name}
+        head: {type: string, nullable: true, description: The default branch}
+        is_mirror: {$ref: '#/components/schemas/IsMirror'}
+        commit: {type: string, description: 'The commit of `rev`'}
+        base: {type: string, description: 'The commit of `base`'}
+        merge_base: {type: string}
+        result: {type: string, enum: [up_to_date, fast_forward, clean, conflicts], description: '`up_to_date` means that `base` contains `rev`, and `fast_forward` the reverse'}
+        tree: {type: string, nullable: true, description: 'The id that the merged tree would have. Null if there are conflicts'}
+        conflict_count: {type: integer, description: 'The number of conflicts in all pages. Some conflicts between renamed folders have no path, and do not count'}
+        conflicts: {type: array, items: {$ref: '#/components/schemas/Conflict'}}
+        next: {$ref: '#/components/schemas/Next'}
     Written: {type: object, required: [transaction, lsn, messages], properties: {transaction: {$ref: '#/components/schemas/TransactionId'}, lsn: {type: integer, description: 'The entry in the repository''s log, or 0 if nothing had to change'}, messages: {type: string, description: 'Warnings, and the output of rules and scripts'}}}
     BranchWritten:
       description: '`commit` is the new value of the branch, and `old` the one before'

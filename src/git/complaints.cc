@@ -47,6 +47,8 @@ bool Complains(std::string_view errors, Complaint complaint) {
       return has("git-lfs-authenticate");
     case Complaint::kMergeOverwrites:
       return has("would be overwritten by merge");
+    case Complaint::kFileMeetsFolder:
+      return has("appears as both a file and as a directory");
     case Complaint::kFilterRepoMissing:
       return has("'filter-repo' is not a git command");
   }

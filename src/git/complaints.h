@@ -27,6 +27,7 @@ enum class Complaint : std::uint8_t {
   kSshMissing,
   kLfsCommandUnknown,  // To the server that `ssh` has reached.
   kMergeOverwrites,    // A patch cannot be merged without a work tree.
+  kFileMeetsFolder,    // A patch puts a file in the place of a folder, or below a file.
   kFilterRepoMissing,  // git-filter-repo is not installed.
 };
 

@@ -32,6 +32,7 @@ quorate_module(http
     api/import_api.h
     api/job.h
     api/lfs_api.h
+    api/merge_preview.h
     api/mirror_api.h
     api/named_entry.h
     api/provider_api.h
@@ -118,6 +119,7 @@ quorate_module(http
     api/import_api.cc
     api/job.cc
     api/lfs_api.cc
+    api/merge_preview.cc
     api/mirror_api.cc
     api/named_entry.cc
     api/provider_api.cc

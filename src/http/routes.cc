@@ -12,6 +12,7 @@
 #include "http/api/history_api.h"
 #include "http/api/import_api.h"
 #include "http/api/lfs_api.h"
+#include "http/api/merge_preview.h"
 #include "http/api/mirror_api.h"
 #include "http/api/provider_api.h"
 #include "http/api/purge_api.h"
@@ -80,17 +81,22 @@ std::span<const Route> Routes() {
 
     // No name has a component that ends with ".git", so a resource cannot hide a repository.
     {"GET",    "/api/v1/repositories/{repository}.git/refs", kRead, kAtReplica, &Browse<ShowRefs>, kNoBody, 200, "prefix filter names details limit cursor"},
-    {"GET",    "/api/v1/repositories/{repository}.git/tree", kRead, kAtReplica, &Browse<ShowTree>, kNoBody, 200, "rev path last_commits details limit cursor"},
+    {"GET",    "/api/v1/repositories/{repository}.git/tree", kRead, kAtReplica, &Browse<ShowTree>, kNoBody, 200, "rev path recursive last_commits details limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}.git/file", kRead, kAtReplica, &Browse<SendFileContent>, kNoBody, 200, "rev path bytes lfs"},
-    {"GET",    "/api/v1/repositories/{repository}.git/commits", kRead, kAtReplica, &Browse<ShowCommits>, kNoBody, 200, "rev path base refs follow limit cursor"},
+    {"GET",    "/api/v1/repositories/{repository}.git/commits", kRead, kAtReplica, &Browse<ShowCommits>, kNoBody, 200, "rev path base author since_unix until_unix refs follow limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}.git/diff", kRead, kAtReplica, &Browse<ShowDiff>, kNoBody, 200, "rev path base merge_base patches ignore_whitespace utf16 limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}.git/blame", kRead, kAtReplica, &Browse<ShowBlame>, kNoBody, 200, "rev path ignore_revs limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}.git/text", kRead, kAtReplica, &Browse<ShowText>, kNoBody, 200, "rev path bytes lfs"},
     {"GET",    "/api/v1/repositories/{repository}.git/markdown", kRead, kAtReplica, &Browse<ShowMarkdown>, kNoBody, 200, "rev path"},
-    {"GET",    "/api/v1/repositories/{repository}.git/search", kRead, kAtReplica, &Browse<ShowSearch>, kNoBody, 200, "rev path q in match_case lines limit cursor"},
+    {"GET",    "/api/v1/repositories/{repository}.git/search", kRead, kAtReplica, &Browse<ShowSearch>, kNoBody, 200, "rev path q in regex match_case lines limit cursor"},
+    {"GET",    "/api/v1/repositories/{repository}.git/merge-preview", kRead, kAtReplica, &Browse<ShowMergePreview>, kNoBody, 200, "rev base limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}.git/archive", kRead, kAtReplica, &Browse<SendArchive>, kNoBody, 200, "rev path format lfs"},
     {"POST",   "/api/v1/repositories/{repository}.git/commits", kPush, kAtReplica, &PostCommit},
     {"POST",   "/api/v1/repositories/{repository}.git/merges", kPush, kAtReplica, &PostMerge},
+    {"POST",   "/api/v1/repositories/{repository}.git/cherry-picks", kPush, kAtReplica, &PostCherryPick},
+    {"POST",   "/api/v1/repositories/{repository}.git/reverts", kPush, kAtReplica, &PostRevert},
+    {"POST",   "/api/v1/repositories/{repository}.git/patches", kPush, kAtReplica, &PostPatch},
+    {"POST",   "/api/v1/repositories/{repository}.git/tags", kPush, kAtReplica, &PostTag},
     {"POST",   "/api/v1/repositories/{repository}.git/refs", kPush, kAtReplica, &PostRefs},
     {"GET",    "/api/v1/repositories/{repository}.git/lfs/files", kRead, kAtCurrentReplica, &ShowLfsFiles, kNoBody, 200, "missing limit cursor"},
     {"GET",    "/api/v1/repositories/{repository}.git/lfs/locks", kRead, kAtCurrentReplica, &ShowLfsLocks, kNoBody, 200, "limit cursor"},

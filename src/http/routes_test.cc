@@ -73,7 +73,7 @@ std::map<std::string, Expectation> Expectations() {
       {"GET ", "GET /log", "GET /changes", "GET /config", "GET /consumers",
        "GET /transactions/{id}", "GET /refs", "GET /tree", "GET /file", "GET /commits", "GET /diff",
        "GET /blame", "GET /archive"});
-  add(Need::kRead, one, {"GET /text", "GET /markdown", "GET /search"});
+  add(Need::kRead, one, {"GET /text", "GET /markdown", "GET /search", "GET /merge-preview"});
   add(Need::kRead, one, {"GET /lfs/files", "GET /lfs/locks", "GET /lfs/without-pointers"});
   add(Need::kWrite, one, {"DELETE /lfs/locks"});
   add(Need::kRead, "/{repository}/info/lfs/", {"GET locks"});
@@ -81,7 +81,8 @@ std::map<std::string, Expectation> Expectations() {
       {"POST locks", "POST locks/verify", "POST locks/{id}/unlock"});
   add(Need::kWrite, one,
       {"POST /consumers", "POST /consumers/{consumer}/ack", "DELETE /consumers/{consumer}",
-       "POST /commits", "POST /merges", "POST /refs"});
+       "POST /commits", "POST /merges", "POST /cherry-picks", "POST /reverts", "POST /patches",
+       "POST /tags", "POST /refs"});
   add(Need::kWrite, one, {"GET /import", "PUT /import"});
   add(Need::kWrite, api,
       {"POST imports", "POST repositories", "POST repositories/{repository}.git/fork"},

@@ -8,6 +8,7 @@ find_library(RE2_LIBRARY re2 REQUIRED)
 
 quorate_module(query
   HEADERS
+    browse/author_filter.h
     browse/blame.h
     browse/document_links.h
     browse/entry_targets.h
@@ -57,11 +58,14 @@ quorate_module(query
     processes/range_diff.h
     write/added_files.h
     write/conflict_markers.h
+    write/conflict_resolver.h
     write/file_actions.h
     write/merge.h
     write/new_objects.h
+    write/plain_diff.h
     write/tree_editor.h
   SOURCES
+    browse/author_filter.cc
     browse/blame.cc
     browse/document_links.cc
     browse/entry_targets.cc
@@ -109,9 +113,11 @@ quorate_module(query
     processes/range_diff.cc
     write/added_files.cc
     write/conflict_markers.cc
+    write/conflict_resolver.cc
     write/file_actions.cc
     write/merge.cc
     write/new_objects.cc
+    write/plain_diff.cc
     write/tree_editor.cc
   TESTS
     browse/blame_test.cc
@@ -140,6 +146,7 @@ quorate_module(query
     write/conflict_markers_test.cc
     write/file_actions_test.cc
     write/merge_test.cc
+    write/plain_diff_test.cc
   TEST_DEPS query_testing
   DEPS base env git objects
   EXTERNAL absl::flat_hash_map absl::flat_hash_set absl::inlined_vector

@@ -95,6 +95,7 @@ def values():
             "bundle": git("bundle", "create", "--quiet", "-", "HEAD", *REFS),
             "fresh_bundle": git("bundle", "create", "--quiet", "-", "fresh", *REFS),
             "patch": git("format-patch", "--stdout", "-1", "fresh"),
+            "side_mail": git("format-patch", "--stdout", "-1", "side").decode(),
             "hooks": hooks_tar(),
         }
 

@@ -182,6 +182,9 @@ Status ApplyMailbox(Operation& operation, const gitaly::UserApplyPatchRequest::H
   }
   const Result<ObjectId> after = service::ApplyPatches(operation.draft(), *parent, mailbox,
                                                        QUORATE_TRY(operation.UserAt(header)));
+  if (!after && after.error().code() == Code::kInvalidArgument) {
+    return Error(Code::kInternal, after.error().message());  // As in Gitaly.
+  }
   if (!after) {
     return after.error().code() == Code::kConflict
                ? Refusal(StatusCode::kFailedPrecondition, after.error().message())

@@ -10,7 +10,6 @@
 #include <memory>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,10 +17,11 @@
 
 #include "base/bytes.h"
 #include "gitlab/operations/operation.h"
+#include "query/files/tree.h"
 #include "query/history/revision.h"
 #include "query/write/conflict_markers.h"
+#include "query/write/conflict_resolver.h"
 #include "query/write/merge.h"
-#include "query/write/tree_editor.h"
 
 namespace quorate::gitlab {
 namespace {
@@ -201,24 +201,21 @@ Result<std::string> ResolveFile(query::Repo& repo, const MarkedMerge& merge,
 
 Result<ObjectId> ResolveTree(query::Repo& repo, const MarkedMerge& merge,
                              const std::vector<Resolution>& resolutions) {
-  const std::vector<std::string> paths = merge.merged.ConflictingPaths();
-  std::set<std::string> open(paths.begin(), paths.end());
-  query::TreeEditor editor(repo, merge.merged.tree);
+  query::ConflictResolver resolver(repo, merge.merged);
   for (const Resolution& resolution : resolutions) {
-    std::optional<query::Entry> entry = open.erase(resolution.new_path) > 0
-                                            ? QUORATE_TRY(editor.Find(resolution.new_path))
-                                            : std::nullopt;
-    if (!entry) {
+    const std::string& path = resolution.new_path;
+    if (!resolver.open().contains(path) ||
+        !QUORATE_TRY(query::FindEntry(repo, merge.merged.tree, path))) {
       return Error(Code::kInternal,
-                   fmt::format("'{}' has no conflict to resolve", Printable(resolution.new_path)));
+                   fmt::format("'{}' has no conflict to resolve", Printable(path)));
     }
-    entry->id = QUORATE_TRY(
-        repo.objects().Write(ObjectType::kBlob, QUORATE_TRY(ResolveFile(repo, merge, resolution))));
-    QUORATE_TRY(editor.Set(*entry));
+    std::string text = QUORATE_TRY(ResolveFile(repo, merge, resolution));
+    QUORATE_TRY(resolver.Write(
+        path, QUORATE_TRY(repo.objects().Write(ObjectType::kBlob, std::move(text)))));
   }
-  return open.empty()
-             ? editor.Finish()
-             : UnresolvedError("Missing resolutions for the following files: " + *open.begin());
+  return resolver.open().empty() ? resolver.Finish()
+                                 : UnresolvedError("Missing resolutions for the following files: " +
+                                                   *resolver.open().begin());
 }
 
 Status ResolveConflicts(Context& context, const gitaly::ResolveConflictsRequest& first) {

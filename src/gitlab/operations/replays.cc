@@ -21,7 +21,7 @@ struct CherryPick {
   using Response = gitaly::UserCherryPickResponse;
   using Detail = gitaly::UserCherryPickError;
   static constexpr std::string_view kName = "cherry-pick";
-  static constexpr bool kUndoes = false;
+  static constexpr query::ReplayKind kKind = query::ReplayKind::kCherryPick;
 
   static gitaly::MergeConflictError& ConflictIn(Detail& detail) {
     return *detail.mutable_cherry_pick_conflict();
@@ -57,7 +57,7 @@ struct Revert {
   using Response = gitaly::UserRevertResponse;
   using Detail = gitaly::UserRevertError;
   static constexpr std::string_view kName = "revert";
-  static constexpr bool kUndoes = true;
+  static constexpr query::ReplayKind kKind = query::ReplayKind::kRevert;
 
   static gitaly::MergeConflictError& ConflictIn(Detail& detail) {
     return *detail.mutable_merge_conflict();
@@ -84,14 +84,8 @@ Result<ObjectId> MakeReplay(Operation& operation, const typename Kind::Message& 
     return Refusal(StatusCode::kNotFound,
                    fmt::format("{}: commit lookup: commit not found", Kind::kName));
   }
-  const git::CommitLinks links = QUORATE_TRY(repo.ReadLinks(*commit));
-  const ObjectId before = links.parents.empty()
-                              ? repo.empty_tree()
-                              : QUORATE_TRY(repo.ReadLinks(links.parents.front())).tree;
   const ObjectId onto = QUORATE_TRY(repo.ReadLinks(start)).tree;
-  const query::Merged merged =
-      QUORATE_TRY(Kind::kUndoes ? query::ApplyChange(repo, onto, links.tree, before)
-                                : query::ApplyChange(repo, onto, before, links.tree));
+  const query::Merged merged = QUORATE_TRY(query::ReplayChange(repo, onto, *commit, Kind::kKind));
   typename Kind::Detail detail;
   if (!merged.is_clean) {
     Kind::ConflictIn(detail) = ConflictOf(merged.ConflictingPaths());

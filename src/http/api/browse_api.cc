@@ -14,9 +14,12 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/field_error.h"
 #include "git/object/parsed_object.h"
 #include "http/api/browse_json.h"
 #include "http/api/named_entry.h"
+#include "http/transport/uri.h"
+#include "query/browse/author_filter.h"
 #include "query/browse/blame.h"
 #include "query/browse/pages.h"
 #include "query/browse/text_finder.h"
@@ -117,14 +120,34 @@ Result<bool> HistoryHas(query::Repo& repo, const query::RevisionSet& set, const 
   return found;
 }
 
+Result<std::optional<query::AuthorFilter>> AuthorFilterOf(Browser& browser) {
+  const std::string text = FindFormValue(browser.request().query, "author").value_or("");
+  if (text.empty()) {
+    return std::optional<query::AuthorFilter>();
+  }
+  return std::optional(
+      QUORATE_TRY(AboutField("author", query::AuthorFilter::For(browser.repo(), text))));
+}
+
+Result<std::optional<std::int64_t>> TimeParameter(const Browser& browser, std::string_view key) {
+  constexpr std::uint64_t kLastSecond = 253'402'300'799;  // Of the year 9999.
+  if (QUORATE_TRY(browser.Parameter(key)).empty()) {
+    return std::optional<std::int64_t>();
+  }
+  return std::optional(static_cast<std::int64_t>(
+      QUORATE_TRY(AboutField(key, browser.request().QueryNumber(key, 0, 0, kLastSecond)))));
+}
+
 // A walk with a base reads all its commits for the first page, so the node's cache has them by now.
 Result<std::uint64_t> CountListedCommits(query::Repo& repo, const query::RevisionSet& set,
-                                         const query::WalkOptions& options) {
+                                         const query::WalkOptions& options,
+                                         const std::optional<query::AuthorFilter>& author) {
   std::uint64_t count = 0;
-  QUORATE_TRY(query::PageCommits(repo, set, options, {}, [&count](const query::Walked&) {
-    count += 1;
-    return Ok();
-  }));
+  QUORATE_TRY(
+      query::PageCommits(repo, set, options, {}, [&](const query::Walked& walked) -> Status {
+        count += !author || QUORATE_TRY(author->Selects(walked.id)) ? 1U : 0U;
+        return Ok();
+      }));
   return count;
 }
 
@@ -308,22 +331,29 @@ Status ShowTree(Browser& browser) {
   const query::Entry folder = QUORATE_TRY(EntryAt(browser, start.commit));
   QUORATE_TRY(folder.is_folder() ? Ok() : WrongType(folder, "folder"));
   const bool with_details = QUORATE_TRY(browser.Flag("details"));
+  const bool is_recursive = QUORATE_TRY(browser.Flag("recursive"));
+  const bool with_last_commits = QUORATE_TRY(browser.Flag("last_commits"));
+  if (is_recursive && with_last_commits) {
+    return FieldError("last_commits", R"("last_commits" excludes "recursive")");
+  }
   Json list = Json::array();
+  std::size_t path_bytes = 0;
   bool has_more = false;
   const auto add_entry = [&](const query::Entry& entry) -> Status {
-    has_more = list.size() == limit;
+    has_more = list.size() == limit || (is_recursive && path_bytes >= kBrowsedBytesMax);
     if (has_more) {
       return query::Enough();
     }
+    path_bytes += entry.path.size();
     Json& item = list.emplace_back(QUORATE_TRY(EntryJson(repo, entry)));
     QUORATE_TRY(with_details ? AddEntryDetails(repo, start.commit, entry, item) : Ok());
     return ChargeJson(browser, item);
   };
-  QUORATE_TRY(
-      query::UntilEnough(query::PageFolder(repo, folder, RangeOf(start, limit), add_entry)));
+  const auto read_page = is_recursive ? query::PageTree : query::PageFolder;
+  QUORATE_TRY(query::UntilEnough(read_page(repo, folder, RangeOf(start, limit), add_entry)));
 
   nlohmann::json commits = nlohmann::json::object();  // Finds a member quickly.
-  if (QUORATE_TRY(browser.Flag("last_commits")) && !list.empty()) {
+  if (with_last_commits && !list.empty()) {
     std::size_t named = 0;
     const auto add_commit = [&](const git::ObjectId& id) -> Status {
       QUORATE_TRY(NameCommit(browser, id, list[named]["last_commit"], commits));
@@ -333,9 +363,10 @@ Status ShowTree(Browser& browser) {
         query::PageLastCommits(repo, start.commit, folder, {{start.offset}, limit}, add_commit)));
   }
   Json page = PageAt(start, folder.path);
+  const std::size_t count = list.size();
   page["entries"] = std::move(list);
   page["commits"] = OrderedCommits(commits);
-  page["next"] = NextJson(start, limit, has_more);
+  page["next"] = NextJson(start, count, has_more);
   browser.Answer(std::move(page));
   return Ok();
 }
@@ -351,14 +382,23 @@ Status ShowCommits(Browser& browser) {
   const std::string path =
       QUORATE_TRY(browser.Path([&](const std::string& one) { return HistoryHas(repo, set, one); }));
   const bool follows = QUORATE_TRY(browser.Flag("follow"));
-  const query::WalkOptions options =
-      QUORATE_TRY(HistoryOptionsOf(repo, start.commit, path, follows));
+  query::WalkOptions options = QUORATE_TRY(HistoryOptionsOf(repo, start.commit, path, follows));
+  options.since = QUORATE_TRY(TimeParameter(browser, "since_unix"));
+  options.until = QUORATE_TRY(TimeParameter(browser, "until_unix"));
+  const std::optional<query::AuthorFilter> author = QUORATE_TRY(AuthorFilterOf(browser));
   Json commits = Json::array();
+  std::uint64_t passed = 0;  // The cursor also counts the commits of other authors.
   bool has_more = false;
   const auto add = [&](const query::Walked& walked) -> Status {
-    has_more = commits.size() == limit;
+    constexpr std::uint64_t kPassedMax = 100'000;
+    const bool is_selected = !author || QUORATE_TRY(author->Selects(walked.id));
+    has_more = (is_selected && commits.size() == limit) || passed == kPassedMax;
     if (has_more) {
       return query::Enough();
+    }
+    passed += 1;
+    if (!is_selected) {
+      return Ok();
     }
     Json& commit = commits.emplace_back(QUORATE_TRY(CommitJson(repo, walked.id)));
     if (follows) {
@@ -373,10 +413,10 @@ Status ShowCommits(Browser& browser) {
   }
   Json page = PageAt(start, path);
   if (start.base && start.offset == 0) {
-    page["commit_count"] = QUORATE_TRY(CountListedCommits(repo, set, options));
+    page["commit_count"] = QUORATE_TRY(CountListedCommits(repo, set, options, author));
   }
   page["commits"] = std::move(commits);
-  page["next"] = NextJson(start, limit, has_more);
+  page["next"] = NextJson(start, passed, has_more);
   browser.Answer(std::move(page));
   return Ok();
 }

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <vector>
 
 #include "git/object/lfs_pointer.h"
@@ -66,7 +67,11 @@ std::string ModeText(std::uint32_t mode) {
 }
 
 Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry) {
-  Json item = {{"name", entry.name()}};
+  constexpr std::size_t kEntryMembers = 7;
+  Json item = Json::object();
+  item.get_ref<Json::object_t&>().reserve(
+      kEntryMembers);  // An object that grows copies its values.
+  item["name"] = entry.name();
   SetName(item, "path", entry.path);
   item["type"] = TypeOf(entry);
   item["mode"] = ModeText(entry.mode);

@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "base/field_error.h"
 #include "http/api/browse_json.h"
 #include "http/api/named_entry.h"
 #include "http/transport/uri.h"
@@ -122,8 +123,10 @@ Result<query::SearchOptions> SearchOptionsOf(const Browser& browser, const Curso
     return Error(Code::kInvalidArgument, "the parameter 'q' must have the text to find");
   }
   options.match_case = QUORATE_TRY(browser.Flag("match_case"));
+  options.is_pattern = QUORATE_TRY(browser.Flag("regex"));
   options.lines_max =
       QUORATE_TRY(browser.request().QueryNumber("lines", options.lines_max, 0, 1000));
+  QUORATE_TRY(AboutField("q", query::CheckSearch(options)));
   return options;
 }
 

@@ -52,7 +52,7 @@ void AddDetailsOfWrite(const Error& error, Json& json) {
   }
 }
 
-// One request. The queue of a branch is at the leader, so other nodes pass commits and merges on. If that fails, they do
+// One request. The queue of a branch is at the leader, so other nodes pass on all but moves of references. If that fails, they do
 // the work themselves, until they lose a race and know a leader again.
 class JsonWrite {
  public:
@@ -69,11 +69,28 @@ class JsonWrite {
   Result<Json> Merge(service::Worker& worker) {
     return OnBranch(worker, ParseMergeRequest, &service::BranchChanges::Merge);
   }
+  Result<Json> CherryPick(service::Worker& worker) {
+    return OnBranch(worker, ParseCherryPickRequest, &service::BranchChanges::Replay);
+  }
+  Result<Json> Revert(service::Worker& worker) {
+    return OnBranch(worker, ParseRevertRequest, &service::BranchChanges::Replay);
+  }
+  Result<Json> Patch(service::Worker& worker) {
+    return OnBranch(worker, ParsePatchRequest, &service::BranchChanges::Patch);
+  }
+  Result<Json> Tag(service::Worker& worker) {
+    return OnBranch(worker, ParseTagRequest, &service::BranchChanges::Tag, service::WriteTagRef,
+                    "id");
+  }
   Result<Json> MoveRefs(service::Worker& worker);
 
  private:
+  using Write = decltype(&service::WriteBranch);
+
+  // `member` of the answer gets the new value of the reference.
   template <class Parse, class Build>
-  Result<Json> OnBranch(service::Worker& worker, Parse parse, Build build);
+  Result<Json> OnBranch(service::Worker& worker, Parse parse, Build build,
+                        Write write = service::WriteBranch, const char* member = "commit");
   Awaitable<bool> Read();
   Awaitable<bool> PassToLeader();
   Awaitable<Result<Json>> WorkHere(Work work);
@@ -188,7 +205,8 @@ Awaitable<void> JsonWrite::Answer(const Result<Json>& result) {
 }
 
 template <class Parse, class Build>
-Result<Json> JsonWrite::OnBranch(service::Worker& worker, Parse parse, Build build) {
+Result<Json> JsonWrite::OnBranch(service::Worker& worker, Parse parse, Build build, Write write,
+                                 const char* member) {
   auto parsed = QUORATE_TRY(parse(request_.body, Defaults()));
   service::BranchChanges changes(worker, request_.context, *request_.repository,
                                  parsed.write.branch);
@@ -196,10 +214,10 @@ Result<Json> JsonWrite::OnBranch(service::Worker& worker, Parse parse, Build bui
     return (changes.*build)(base, parsed.change);
   };
   parsed.write.gives_way = is_from_replica_ || relays_left_ > 0;
-  service::Written written = QUORATE_TRY(
-      service::WriteBranch(worker, request_.context, request_.repository, parsed.write));
+  service::Written written =
+      QUORATE_TRY(write(worker, request_.context, request_.repository, parsed.write));
   written.messages.insert(0, changes.Warnings());
-  Json json = {{"commit", written.after.ToHex()}, {"old", IdOrNull(written.before)}};
+  Json json = {{member, written.after.ToHex()}, {"old", IdOrNull(written.before)}};
   SetName(json, "ref", parsed.write.branch);
   json.update(AnswerOf(written));
   return json;
@@ -237,6 +255,22 @@ Awaitable<Status> PostCommit(Request& request, Exchange& exchange) {
 
 Awaitable<Status> PostMerge(Request& request, Exchange& exchange) {
   return RunJsonWrite(request, exchange, &JsonWrite::Merge);
+}
+
+Awaitable<Status> PostCherryPick(Request& request, Exchange& exchange) {
+  return RunJsonWrite(request, exchange, &JsonWrite::CherryPick);
+}
+
+Awaitable<Status> PostRevert(Request& request, Exchange& exchange) {
+  return RunJsonWrite(request, exchange, &JsonWrite::Revert);
+}
+
+Awaitable<Status> PostPatch(Request& request, Exchange& exchange) {
+  return RunJsonWrite(request, exchange, &JsonWrite::Patch);
+}
+
+Awaitable<Status> PostTag(Request& request, Exchange& exchange) {
+  return RunJsonWrite(request, exchange, &JsonWrite::Tag);
 }
 
 Awaitable<Status> PostRefs(Request& request, Exchange& exchange) {

@@ -1,4 +1,4 @@
-// The routes that commit, merge and move references without a clone (docs/openapi.yaml).
+// The routes that commit, merge, tag and move references without a clone (docs/openapi.yaml).
 #pragma once
 
 #include "http/common/request.h"
@@ -9,6 +9,10 @@ namespace quorate::http {
 // REQUIRES: the route runs at a replica.
 Awaitable<Status> PostCommit(Request& request, Exchange& exchange);
 Awaitable<Status> PostMerge(Request& request, Exchange& exchange);
+Awaitable<Status> PostCherryPick(Request& request, Exchange& exchange);
+Awaitable<Status> PostRevert(Request& request, Exchange& exchange);
+Awaitable<Status> PostPatch(Request& request, Exchange& exchange);
+Awaitable<Status> PostTag(Request& request, Exchange& exchange);
 Awaitable<Status> PostRefs(Request& request, Exchange& exchange);
 
 }  // namespace quorate::http

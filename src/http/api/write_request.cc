@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/field_error.h"
 #include "base/percent.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
@@ -25,7 +26,7 @@ constexpr std::size_t kWriteItemsMax = 1000;
 constexpr int kWriteMembersMax = 10'000;
 
 Error BadMember(std::string_view member, std::string_view why) {
-  return {Code::kInvalidArgument, fmt::format("\"{}\" {}", member, why)};
+  return FieldError(member, fmt::format("\"{}\" {}", member, why));
 }
 
 // JSON cannot hold bytes that are not UTF-8, so a name may be given by its escaped twin. Empty: both are missing.
@@ -42,6 +43,12 @@ Result<std::string> NameIn(const JsonRequest& object, const std::string& member)
 Result<std::string> RequiredNameIn(const JsonRequest& object, const std::string& member) {
   std::string name = QUORATE_TRY(NameIn(object, member));
   return name.empty() ? Result<std::string>(BadMember(member, "is missing")) : std::move(name);
+}
+
+Result<std::string> StartIn(const JsonRequest& body) {
+  QUORATE_TRY(body.CheckNotEmpty("start"));
+  QUORATE_TRY(body.CheckNotEmpty("start_escaped"));
+  return NameIn(body, "start");
 }
 
 // Null becomes the zero id.
@@ -81,19 +88,35 @@ Result<query::Identity> PersonIn(const JsonRequest& body, std::string_view membe
   if (seconds > kLastSecond) {
     return BadMember("time_unix", "must be before the year 10000");
   }
+  std::string name = QUORATE_TRY(person->RequiredText("name"));
+  std::string email = QUORATE_TRY(person->RequiredText("email"));
+  if (name.empty() || name.contains('\0') || email.contains('\0')) {
+    return BadMember(member, name.empty() ? "has no name" : "has a NUL byte");
+  }
   return query::Identity{
-      .name = QUORATE_TRY(person->RequiredText("name")),
-      .email = QUORATE_TRY(person->RequiredText("email")),
+      .name = std::move(name),
+      .email = std::move(email),
       .seconds = seconds,
       .minutes_east =
           QUORATE_TRY(MinutesEastOf(QUORATE_TRY(person->Text("timezone")).value_or("+0000")))};
 }
 
-Result<service::CommitWords> WordsIn(const JsonRequest& body, const WriteDefaults& defaults,
-                                     std::string message) {
-  if (message.empty()) {
-    return BadMember("message", "must not be empty");
+// Without a fallback the member is required.
+Result<std::string> MessageIn(const JsonRequest& body, std::optional<std::string> fallback) {
+  std::optional<std::string> message = QUORATE_TRY(body.Text("message"));
+  if (!message) {
+    return fallback ? Result<std::string>(*std::move(fallback))
+                    : BadMember("message", "is missing");
   }
+  if (message->empty() || message->contains('\0')) {
+    return BadMember("message", message->empty() ? "must not be empty" : "has a NUL byte");
+  }
+  return *std::move(message);
+}
+
+Result<service::CommitWords> WordsIn(const JsonRequest& body, const WriteDefaults& defaults,
+                                     std::optional<std::string> usual_message) {
+  std::string message = QUORATE_TRY(MessageIn(body, std::move(usual_message)));
   const query::Identity author = QUORATE_TRY(PersonIn(body, "author", defaults.author));
   query::Identity committer = author;
   committer.seconds = defaults.author.seconds;
@@ -125,19 +148,21 @@ Result<query::FileAction::Kind> KindOfAction(std::string_view name) {
   return BadMember("action", "must be write, create, update, move, delete or chmod");
 }
 
-Result<std::optional<std::string>> ContentIn(const JsonRequest& file) {
-  const std::optional<std::string> encoded = QUORATE_TRY(file.Text("content_base64"));
-  std::optional<std::string> content = QUORATE_TRY(file.Text("content"));
-  if (encoded && content) {
-    return BadMember("content", "excludes \"content_base64\"");
+// Reads the member or its twin in Base64.
+Result<std::optional<std::string>> BytesIn(const JsonRequest& object, const std::string& member) {
+  const std::string twin = member + "_base64";
+  const std::optional<std::string> encoded = QUORATE_TRY(object.Text(twin));
+  std::optional<std::string> bytes = QUORATE_TRY(object.Text(member));
+  if (encoded && bytes) {
+    return BadMember(member, fmt::format("excludes \"{}\"", twin));
   }
   if (encoded) {
-    content = Base64Decode(*encoded);
-    if (!content) {
-      return BadMember("content_base64", "is not Base64");
+    bytes = Base64Decode(*encoded);
+    if (!bytes) {
+      return BadMember(twin, "is not Base64");
     }
   }
-  return content;
+  return bytes;
 }
 
 Status CheckMembersOfAction(const service::FileChange& change) {
@@ -157,6 +182,25 @@ Status CheckMembersOfAction(const service::FileChange& change) {
   return Ok();
 }
 
+Status CheckLink(const service::FileChange& change) {
+  constexpr std::size_t kTargetBytesMax = 4095;  // A checkout on Linux fails for a longer one.
+  if (change.action.is_link && !change.content) {
+    return BadMember("link", "needs \"content\"");
+  }
+  if (change.action.is_link != true) {
+    return Ok();
+  }
+  if (change.action.executable == true) {
+    return BadMember("link", "excludes \"executable\"");
+  }
+  const std::string& target = *change.content;
+  if (target.empty() || target.size() > kTargetBytesMax || target.contains('\0')) {
+    return BadMember("content",
+                     fmt::format("of a link must have 1 to {} bytes, and no NUL", kTargetBytesMax));
+  }
+  return Ok();
+}
+
 Result<service::FileChange> FileChangeIn(const JsonRequest& file, git::ObjectFormat format) {
   using Kind = query::FileAction::Kind;
   const Kind kind = QUORATE_TRY(KindOfAction(QUORATE_TRY(file.Text("action")).value_or("write")));
@@ -169,9 +213,11 @@ Result<service::FileChange> FileChangeIn(const JsonRequest& file, git::ObjectFor
                  .from = from.empty() ? from : QUORATE_TRY(query::CheckFilePath(from)),
                  .executable = QUORATE_TRY(file.Flag("executable")),
                  .expected = QUORATE_TRY(IdIn(file, "old_blob", format)),
-                 .keeps_folder = QUORATE_TRY(file.Flag("keep_folder")).value_or(adds_file)},
-      .content = QUORATE_TRY(ContentIn(file))};
+                 .keeps_folder = QUORATE_TRY(file.Flag("keep_folder")).value_or(adds_file),
+                 .is_link = QUORATE_TRY(file.Flag("link"))},
+      .content = QUORATE_TRY(BytesIn(file, "content"))};
   QUORATE_TRY(CheckMembersOfAction(change));
+  QUORATE_TRY(CheckLink(change));
   return change;
 }
 
@@ -199,8 +245,8 @@ Result<std::vector<T>> ItemsIn(const JsonRequest& body, std::string_view member,
   for (const JsonRequest& object : objects) {
     Result<T> item = parse(object, format);
     if (!item) {
-      return Error(Code::kInvalidArgument,
-                   fmt::format("{}[{}]: {}", member, items.size(), item.error().message()));
+      return FieldError(member,
+                        fmt::format("{}[{}]: {}", member, items.size(), item.error().message()));
     }
     items.push_back(*std::move(item));
   }
@@ -218,6 +264,81 @@ Result<service::BranchMerge::FastForward> FastForwardIn(const JsonRequest& body)
                            : FastForward::kOnly;
 }
 
+Result<service::Resolution> ResolutionIn(const JsonRequest& file, git::ObjectFormat /*format*/) {
+  using Stage = query::ConflictSide::Stage;
+  const std::string action = QUORATE_TRY(file.Text("action")).value_or("write");
+  if (action != "write" && action != "ours" && action != "theirs" && action != "delete") {
+    return BadMember("action", "must be write, ours, theirs or delete");
+  }
+  service::Resolution resolution{.path = QUORATE_TRY(RequiredNameIn(file, "path")),
+                                 .content = QUORATE_TRY(BytesIn(file, "content"))};
+  if (resolution.content.has_value() != (action == "write")) {
+    return BadMember("content", resolution.content ? "does not fit this action" : "is missing");
+  }
+  if (action == "ours" || action == "theirs") {
+    resolution.side = action == "ours" ? Stage::kOurs : Stage::kTheirs;
+  }
+  return resolution;
+}
+
+// A resolution replaces a whole file. If one of the two sides could have moved, it would silently undo the newer changes.
+Result<service::Resolutions> ResolutionsIn(const JsonRequest& body, git::ObjectFormat format,
+                                           const std::string& source_member) {
+  service::Resolutions resolutions{.applies_attributes =
+                                       QUORATE_TRY(body.Flag("apply_attributes")).value_or(true)};
+  if (!body.Has("resolutions")) {
+    return resolutions;
+  }
+  resolutions.files = QUORATE_TRY(
+      ItemsIn(body, "resolutions", {"action", "path", "path_escaped", "content", "content_base64"},
+              format, ResolutionIn));
+  if (const auto old = QUORATE_TRY(IdIn(body, "old", format)); !old || old->IsZero()) {
+    return BadMember("old", "must be the id of the branch's commit if there are \"resolutions\"");
+  }
+  if (!git::ObjectId::FromHex(format, QUORATE_TRY(NameIn(body, source_member)))) {
+    return BadMember(source_member, "must be a full id if there are \"resolutions\"");
+  }
+  return resolutions;
+}
+
+Result<BranchRequest<service::CommitReplay>> ParseReplayRequest(const std::string& body,
+                                                                const WriteDefaults& defaults,
+                                                                query::ReplayKind kind) {
+  const JsonRequest json = QUORATE_TRY(JsonRequest::Parse(
+      body,
+      {"branch", "branch_escaped", "old", "start", "start_escaped", "commit", "commit_escaped",
+       "mainline", "message", "author", "committer", "resolutions", "apply_attributes"},
+      kWriteMembersMax));
+  BranchRequest<service::CommitReplay> request{
+      .write = QUORATE_TRY(BranchIn(json, defaults.format)), .change = {.kind = kind}};
+  request.change.commit = QUORATE_TRY(RequiredNameIn(json, "commit"));
+  request.change.words = QUORATE_TRY(WordsIn(json, defaults, ""));
+  request.change.keeps_author = kind == query::ReplayKind::kCherryPick && !json.Has("author");
+  request.change.mainline = QUORATE_TRY(json.Count("mainline")).value_or(1);
+  if (request.change.mainline == 0) {
+    return BadMember("mainline", "must be 1 or more");
+  }
+  request.change.start = QUORATE_TRY(StartIn(json));
+  request.change.resolutions = QUORATE_TRY(ResolutionsIn(json, defaults.format, "commit"));
+  return request;
+}
+
+Status CheckMailbox(const JsonRequest& body, std::string_view text) {
+  if (!text.starts_with("From ")) {
+    return BadMember("message", "is missing, and \"patch\" is not the output of git format-patch");
+  }
+  if (body.Has("author")) {
+    return BadMember("author", "needs \"message\", because each mail names its own author");
+  }
+  std::size_t mails = 0;
+  for (std::size_t at = 0; at != std::string_view::npos; at = text.find("\nFrom ", at + 1)) {
+    mails += 1;
+  }
+  return mails <= kWriteItemsMax
+             ? Ok()
+             : BadMember("patch", fmt::format("may have at most {} mails", kWriteItemsMax));
+}
+
 }  // namespace
 
 Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string& body,
@@ -229,16 +350,13 @@ Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string
                          kWriteMembersMax));
   BranchRequest<service::FilesCommit> request{.write = QUORATE_TRY(BranchIn(json, defaults.format)),
                                               .change = {}};
-  request.change.words =
-      QUORATE_TRY(WordsIn(json, defaults, QUORATE_TRY(json.RequiredText("message"))));
+  request.change.words = QUORATE_TRY(WordsIn(json, defaults, std::nullopt));
   request.change.changes =
       QUORATE_TRY(ItemsIn(json, "files",
                           {"action", "path", "path_escaped", "from", "from_escaped", "content",
-                           "content_base64", "executable", "old_blob", "keep_folder"},
+                           "content_base64", "executable", "link", "old_blob", "keep_folder"},
                           defaults.format, FileChangeIn));
-  QUORATE_TRY(json.CheckNotEmpty("start"));
-  QUORATE_TRY(json.CheckNotEmpty("start_escaped"));
-  request.change.start = QUORATE_TRY(NameIn(json, "start"));
+  request.change.start = QUORATE_TRY(StartIn(json));
   request.change.applies_attributes = QUORATE_TRY(json.Flag("apply_attributes")).value_or(true);
   request.change.may_be_root = request.write.old.has_value();
   request.write.is_light = request.change.is_light();
@@ -247,17 +365,67 @@ Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string
 
 Result<BranchRequest<service::BranchMerge>> ParseMergeRequest(const std::string& body,
                                                               const WriteDefaults& defaults) {
-  const JsonRequest json = QUORATE_TRY(
-      JsonRequest::Parse(body, {"branch", "branch_escaped", "old", "source", "source_escaped",
-                                "message", "author", "committer", "fast_forward"}));
+  const JsonRequest json = QUORATE_TRY(JsonRequest::Parse(
+      body,
+      {"branch", "branch_escaped", "old", "source", "source_escaped", "message", "author",
+       "committer", "fast_forward", "squash", "resolutions", "apply_attributes"},
+      kWriteMembersMax));
   BranchRequest<service::BranchMerge> request{.write = QUORATE_TRY(BranchIn(json, defaults.format)),
                                               .change = {}};
   request.change.source = QUORATE_TRY(RequiredNameIn(json, "source"));
   request.change.fast_forward = QUORATE_TRY(FastForwardIn(json));
-  const std::string usual = fmt::format("Merge '{}' into '{}'", request.change.source,
-                                        QUORATE_TRY(NameIn(json, "branch")));
-  request.change.words =
-      QUORATE_TRY(WordsIn(json, defaults, QUORATE_TRY(json.Text("message")).value_or(usual)));
+  request.change.squashes = QUORATE_TRY(json.Flag("squash")).value_or(false);
+  request.change.resolutions = QUORATE_TRY(ResolutionsIn(json, defaults.format, "source"));
+  if (request.change.fast_forward != service::BranchMerge::FastForward::kNever &&
+      (request.change.squashes || json.Has("resolutions"))) {
+    return BadMember("fast_forward", R"(must be never with "squash" or "resolutions")");
+  }
+  const std::string usual =
+      fmt::format("{} '{}' into '{}'", request.change.squashes ? "Squash" : "Merge",
+                  request.change.source, QUORATE_TRY(NameIn(json, "branch")));
+  request.change.words = QUORATE_TRY(WordsIn(json, defaults, usual));
+  return request;
+}
+
+Result<BranchRequest<service::CommitReplay>> ParseCherryPickRequest(const std::string& body,
+                                                                    const WriteDefaults& defaults) {
+  return ParseReplayRequest(body, defaults, query::ReplayKind::kCherryPick);
+}
+
+Result<BranchRequest<service::CommitReplay>> ParseRevertRequest(const std::string& body,
+                                                                const WriteDefaults& defaults) {
+  return ParseReplayRequest(body, defaults, query::ReplayKind::kRevert);
+}
+
+Result<BranchRequest<service::BranchPatch>> ParsePatchRequest(const std::string& body,
+                                                              const WriteDefaults& defaults) {
+  const JsonRequest json = QUORATE_TRY(
+      JsonRequest::Parse(body, {"branch", "branch_escaped", "old", "start", "start_escaped",
+                                "patch", "patch_base64", "message", "author", "committer"}));
+  BranchRequest<service::BranchPatch> request{.write = QUORATE_TRY(BranchIn(json, defaults.format)),
+                                              .change = {}};
+  request.change.text = QUORATE_TRY(BytesIn(json, "patch")).value_or("");
+  if (request.change.text.empty()) {
+    return BadMember("patch", "is missing or empty");
+  }
+  request.change.words = QUORATE_TRY(WordsIn(json, defaults, ""));
+  QUORATE_TRY(json.Has("message") ? Ok() : CheckMailbox(json, request.change.text));
+  request.change.start = QUORATE_TRY(StartIn(json));
+  return request;
+}
+
+Result<BranchRequest<service::AnnotatedTag>> ParseTagRequest(const std::string& body,
+                                                             const WriteDefaults& defaults) {
+  const JsonRequest json = QUORATE_TRY(JsonRequest::Parse(
+      body, {"tag", "tag_escaped", "old", "target", "target_escaped", "message", "tagger"}));
+  const std::string name = QUORATE_TRY(RequiredNameIn(json, "tag"));
+  BranchRequest<service::AnnotatedTag> request;
+  request.write.branch = name.starts_with("refs/") ? name : "refs/tags/" + name;
+  request.write.old = QUORATE_TRY(IdIn(json, "old", defaults.format))
+                          .value_or(git::ObjectId::Zero(defaults.format));
+  request.change.target = QUORATE_TRY(RequiredNameIn(json, "target"));
+  request.change.message = QUORATE_TRY(MessageIn(json, std::nullopt));
+  request.change.tagger = QUORATE_TRY(PersonIn(json, "tagger", defaults.author));
   return request;
 }
 

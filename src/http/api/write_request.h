@@ -29,6 +29,14 @@ Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string
                                                                const WriteDefaults& defaults);
 Result<BranchRequest<service::BranchMerge>> ParseMergeRequest(const std::string& body,
                                                               const WriteDefaults& defaults);
+Result<BranchRequest<service::CommitReplay>> ParseCherryPickRequest(const std::string& body,
+                                                                    const WriteDefaults& defaults);
+Result<BranchRequest<service::CommitReplay>> ParseRevertRequest(const std::string& body,
+                                                                const WriteDefaults& defaults);
+Result<BranchRequest<service::BranchPatch>> ParsePatchRequest(const std::string& body,
+                                                              const WriteDefaults& defaults);
+Result<BranchRequest<service::AnnotatedTag>> ParseTagRequest(const std::string& body,
+                                                             const WriteDefaults& defaults);
 Result<std::vector<git::PushCommand>> ParseRefsRequest(const std::string& body,
                                                        git::ObjectFormat format);
 

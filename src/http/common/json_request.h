@@ -33,6 +33,7 @@ class JsonRequest {
   Result<std::optional<std::vector<std::string>>> Texts(std::string_view member) const;
   Result<std::optional<JsonRequest>> Object(std::string_view member,
                                             std::initializer_list<std::string_view> known) const;
+  bool Has(std::string_view member) const { return json_.contains(member); }
   bool IsNull(std::string_view member) const;
   // For an optional text whose default would choose other data. kInvalidArgument: it is there, and empty.
   Status CheckNotEmpty(std::string_view member) const;

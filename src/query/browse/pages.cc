@@ -62,6 +62,20 @@ Change ChangeOfItem(const Repo& repo, const ListItem& item) {
   return change;
 }
 
+Status AddEntry(const Entry& entry, ListWriter& writer) {
+  return writer.Add({.value = ListedModeAndId(entry.mode, entry.id) + entry.path});
+}
+
+// The paths of the listing are relative to `folder`.
+Status ReadEntries(Repo& repo, const Listing& listing, const Entry& folder,
+                   const ListPageRange& page, const Visit<Entry>& visit) {
+  return ReadListing(repo, listing, page, [&](ListItem item) {
+    const std::uint32_t mode = TakeListedNumber(item.value);
+    const ObjectId id = TakeListedId(repo, item.value);
+    return visit({JoinPath(folder.path, item.value), mode, id});
+  });
+}
+
 }  // namespace
 
 Result<std::optional<Entry>> FindEntryCached(Repo& repo, const ObjectId& tree,
@@ -83,19 +97,33 @@ Status PageFolder(Repo& repo, const Entry& folder, const ListPageRange& page,
     for (const bool folders : {true, false}) {
       QUORATE_TRY(WalkTree(repo, folder.id, "", [&](const Entry& entry) -> Result<bool> {
         if (entry.is_folder() == folders) {
-          QUORATE_TRY(writer.Add({.value = ListedModeAndId(entry.mode, entry.id) + entry.path}));
+          QUORATE_TRY(AddEntry(entry, writer));
         }
         return false;
       }));
     }
     return Ok();
   };
-  return ReadListing(repo, {{"folder", folder.id.ToHex()}, ReadAhead::kAll, produce}, page,
-                     [&](ListItem item) {
-                       const std::uint32_t mode = TakeListedNumber(item.value);
-                       const ObjectId id = TakeListedId(repo, item.value);
-                       return visit({JoinPath(folder.path, item.value), mode, id});
-                     });
+  return ReadEntries(repo, {{"folder", folder.id.ToHex()}, ReadAhead::kAll, produce}, folder, page,
+                     visit);
+}
+
+Status PageTree(Repo& repo, const Entry& folder, const ListPageRange& page,
+                const Visit<Entry>& visit) {
+  // A few trees can name each other so often that they have billions of paths.
+  constexpr std::uint64_t kEntriesMax = 2'000'000;
+  if (page.start.offset >= kEntriesMax) {
+    return Error(Code::kResourceExhausted,
+                 "a recursive list has at most 2,000,000 paths; narrow it to a folder");
+  }
+  const auto produce = [&](ListWriter& writer) {
+    return WalkTree(repo, folder.id, "", [&writer](const Entry& entry) -> Result<bool> {
+      QUORATE_TRY(AddEntry(entry, writer));
+      return true;
+    });
+  };
+  return ReadEntries(repo, {{"tree", folder.id.ToHex()}, ReadAhead::kAllAfterFirstPage, produce},
+                     folder, page, visit);
 }
 
 Status PageLastCommits(Repo& repo, const ObjectId& commit, const Entry& folder,

@@ -21,7 +21,10 @@ Result<std::optional<Entry>> FindEntryCached(Repo& repo, const ObjectId& tree,
 // Folders come first.
 Status PageFolder(Repo& repo, const Entry& folder, const ListPageRange& page,
                   const Visit<Entry>& visit);
-// The last commit of each of these entries. `folder` belongs to `commit`.
+// Lists all that is below the folder, like `git ls-tree -r -t`. kResourceExhausted: the page lies beyond 2,000,000 paths.
+Status PageTree(Repo& repo, const Entry& folder, const ListPageRange& page,
+                const Visit<Entry>& visit);
+// The last commit of each entry of PageFolder(). `folder` belongs to `commit`.
 Status PageLastCommits(Repo& repo, const ObjectId& commit, const Entry& folder,
                        const ListPageRange& page, const Visit<ObjectId>& visit);
 

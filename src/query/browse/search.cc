@@ -14,6 +14,9 @@ namespace quorate::query {
 namespace {
 
 Result<std::vector<TextFinder>> FindersFor(const SearchOptions& options) {
+  if (options.is_pattern) {
+    return std::vector{QUORATE_TRY(TextFinder::ForPattern(options.wanted, options.match_case))};
+  }
   std::vector<TextFinder> whole = {
       QUORATE_TRY(TextFinder::For(options.wanted, options.match_case))};
   std::vector<TextFinder> words;
@@ -32,9 +35,26 @@ FoundLine ExcerptOfLine(std::uint64_t number, std::string_view before, std::stri
   const std::size_t begin =
       StartOfLetter(before, before.size() - std::min(before.size(), kAroundBytes));
   const std::size_t end = StartOfLetter(after, kAroundBytes);
+  // A pattern can match a whole line of any length.
+  constexpr std::size_t kMatchBytesMax = 1024;
+  if (match.size() > kMatchBytesMax) {
+    return {number, std::string(before.substr(begin)),
+            std::string(match.substr(0, StartOfLetter(match, kMatchBytesMax))), "", true};
+  }
   return {number, std::string(before.substr(begin)), std::string(match),
           std::string(after.substr(0, end)), begin > 0 || end < after.size()};
 }
+
+// Gives the numbers of the lines at ascending positions in one text.
+struct LineCounter {
+  const char* position = nullptr;
+  std::uint64_t number = 1;
+
+  std::uint64_t NumberAt(const char* next) {
+    number += static_cast<std::uint64_t>(std::count(std::exchange(position, next), next, '\n'));
+    return number;
+  }
+};
 
 class FileSearch {
  public:
@@ -73,9 +93,15 @@ class FileSearch {
     return options_.in_names ? SearchName(entry) : entry.is_blob() ? SearchContent(entry) : Ok();
   }
 
+  std::uint64_t Weighted(std::uint64_t bytes) const {
+    constexpr std::uint64_t kFreeSteps = 8;
+    return options_.is_pattern ? bytes * (1 + finders_.front().StepsPerByte() / kFreeSteps) : bytes;
+  }
+
   Status SearchName(const Entry& entry) {
     const std::string path = DecodeName(entry.path);
-    read_bytes_ += path.size();
+    read_bytes_ += Weighted(path.size());
+    QUORATE_TRY(options_.is_pattern ? repo_.host().Pace() : Ok());
     const auto finds = [&path](const TextFinder& one) { return one.FindIn(path).has_value(); };
     return std::ranges::all_of(finders_, finds) ? visit_({.entry = entry}) : Ok();
   }
@@ -88,7 +114,7 @@ class FileSearch {
       skipped_ += 1;
       return Ok();
     }
-    read_bytes_ += std::max(size, kCountedBytesMin);
+    read_bytes_ += std::max(Weighted(size), kCountedBytesMin);
     const FoundFile found = QUORATE_TRY(SearchBlob(entry, size));
     return found.line_count > 0 ? visit_(found) : Ok();
   }
@@ -107,7 +133,8 @@ class FileSearch {
     constexpr std::size_t kStrippedBytesMax =
         16 << 10;  // A look at the attributes costs less than more.
     const bool has_nul = content.contains('\0');
-    if (!IsPlainAscii(options_.wanted) || (has_nul && content.size() > kStrippedBytesMax)) {
+    if (options_.is_pattern || !IsPlainAscii(options_.wanted) ||
+        (has_nul && content.size() > kStrippedBytesMax)) {
       return true;
     }
     if (!has_nul) {
@@ -140,19 +167,45 @@ class FileSearch {
     return SearchLines(WithoutByteOrderMark(text), found);
   }
 
-  Status SearchLines(std::string_view rest, FoundFile& found) {
-    for (std::uint64_t number = 1; !rest.empty(); ++number) {
+  // One call of the finder cannot be paused, so a pattern gets a few lines at a time.
+  Status SearchLines(std::string_view text, FoundFile& found) {
+    constexpr std::size_t kUsualSteps = 4 << 20;
+    constexpr std::size_t kStepsMax = 128 << 20;
+    LineCounter counter{.position = text.data()};
+    if (!options_.is_pattern) {
+      return SearchPiece(text, counter, found);
+    }
+    const std::size_t steps = finders_.front().StepsPerByte();
+    while (!text.empty()) {
+      const std::string_view piece =
+          text.substr(0, std::min(text.find('\n', kUsualSteps / steps), text.size() - 1) + 1);
+      if (piece.size() > kStepsMax / steps) {
+        skipped_ += 1;
+        found = {.entry = found.entry};
+        return Ok();
+      }
+      text.remove_prefix(piece.size());
+      QUORATE_TRY(SearchPiece(piece, counter, found));
+      QUORATE_TRY(repo_.host().Pace());
+    }
+    return Ok();
+  }
+
+  Status SearchPiece(std::string_view rest, LineCounter& counter, FoundFile& found) {
+    while (!rest.empty()) {
       const std::optional<std::string_view> match = finders_.front().FindIn(rest);
       if (!match) {
         break;
       }
       const std::string_view passed(rest.data(), match->data());
+      if (passed.size() == rest.size() && rest.ends_with('\n')) {  // No line begins there.
+        break;
+      }
       rest.remove_prefix(passed.size() + match->size());
       const std::string_view after = TakeLine(rest);
       if (++found.line_count <= options_.lines_max) {
-        number += static_cast<std::uint64_t>(std::ranges::count(passed, '\n'));
-        found.lines.push_back(
-            ExcerptOfLine(number, passed.substr(passed.rfind('\n') + 1), *match, after));
+        found.lines.push_back(ExcerptOfLine(counter.NumberAt(match->data()),
+                                            passed.substr(passed.rfind('\n') + 1), *match, after));
       }
       QUORATE_TRY(repo_.Step());
     }
@@ -170,6 +223,11 @@ class FileSearch {
 };
 
 }  // namespace
+
+Status CheckSearch(const SearchOptions& options) {
+  QUORATE_TRY(FindersFor(options));
+  return Ok();
+}
 
 Result<SearchEnd> SearchFiles(Repo& repo, const Entry& within, DeclaredEncodings& declared,
                               const SearchOptions& options, const Visit<FoundFile>& visit) {

@@ -20,6 +20,8 @@ struct SearchOptions {
   std::uint64_t lines_max = 10;  // For each file.
   std::uint64_t read_bytes_max =
       256 << 20;  // A file counts with at least 4 KiB, and a guess with 256 KiB. Not 0.
+  // `wanted` is one regular expression, also for names. Each byte counts more if the expression is complex.
+  bool is_pattern = false;
 };
 
 // A line, split at its first match.
@@ -38,8 +40,12 @@ struct FoundFile {
 
 struct SearchEnd {
   std::optional<std::uint64_t> next{};  // Nothing: the search is complete.
-  std::uint64_t skipped = 0;            // Files of more than 8 MiB.
+  std::uint64_t skipped =
+      0;  // Files of more than 8 MiB, or with a line that is too long for the pattern.
 };
+
+// kInvalidArgument: SearchFiles() would refuse `wanted`.
+Status CheckSearch(const SearchOptions& options);
 
 // `within` is a folder or one file. If `visit` refuses a file with Enough(), the next call begins with that file.
 // kResourceExhausted: the search has passed 2,000,000 paths.

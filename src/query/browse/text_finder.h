@@ -1,6 +1,7 @@
-// TextFinder finds a literal text in UTF-8, in linear time. It knows the letter cases of Unicode.
+// TextFinder finds a literal text or a pattern in UTF-8, in linear time. It knows the letter cases of Unicode.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -18,6 +19,12 @@ class TextFinder {
  public:
   // kInvalidArgument: `wanted` is not one line of UTF-8 with at most 256 bytes.
   static Result<TextFinder> For(std::string_view wanted, bool match_case);
+  // Takes a regular expression of RE2. A match lies within one line, and may be empty. kInvalidArgument: also if the
+  // pattern is malformed or too complex.
+  static Result<TextFinder> ForPattern(std::string_view pattern, bool match_case);
+
+  // An upper bound of the steps that a pattern needs for one byte of text.
+  std::size_t StepsPerByte() const;
 
   // The first match, as a part of `text`.
   std::optional<std::string_view> FindIn(std::string_view text) const;

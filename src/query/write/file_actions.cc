@@ -4,7 +4,6 @@
 
 #include <array>
 #include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <set>
@@ -76,7 +75,7 @@ class ActionRunner {
       return CreateFolder(subject, old);
     }
     if (action.kind == Kind::kCreate || (action.kind == Kind::kWrite && !old)) {
-      return Create({.path = subject, .mode = kPlainMode, .id = repo_.empty_blob()}, action);
+      return Create({.path = subject, .mode = kPlainFileMode, .id = repo_.empty_blob()}, action);
     }
     if (!old || (action.kind != Kind::kDelete && !old->is_blob())) {
       return FaultAt(FileFault::Kind::kNoFile, subject);
@@ -91,14 +90,14 @@ class ActionRunner {
   Result<ObjectId> Finish() { return editor_.Finish(); }
 
  private:
-  static constexpr std::uint32_t kPlainMode = 0100644;
-  static constexpr std::uint32_t kExecutableMode = 0100755;
-
   static Entry Changed(Entry entry, const FileAction& action) {
     entry.path = action.path;
     entry.id = action.blob.value_or(entry.id);
-    if (action.executable && (*action.executable || entry.mode == kExecutableMode)) {
-      entry.mode = *action.executable ? kExecutableMode : kPlainMode;
+    if (action.is_link && (*action.is_link || entry.mode == git::kLinkMode)) {
+      entry.mode = *action.is_link ? git::kLinkMode : kPlainFileMode;
+    }
+    if (action.executable && (*action.executable || entry.mode == kExecutableFileMode)) {
+      entry.mode = *action.executable ? kExecutableFileMode : kPlainFileMode;
     }
     return entry;
   }
@@ -123,7 +122,7 @@ class ActionRunner {
       return FaultAt(old->is_blob() ? FileFault::Kind::kFileExists : FileFault::Kind::kFolderExists,
                      path);
     }
-    return editor_.Set({path + "/.gitkeep", kPlainMode,
+    return editor_.Set({path + "/.gitkeep", kPlainFileMode,
                         QUORATE_TRY(repo_.objects().Write(ObjectType::kBlob, ""))});
   }
 

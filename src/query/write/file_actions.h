@@ -30,6 +30,8 @@ struct FileAction {
   // What the path, or `from` of a move, must have before this action. Zero: nothing.
   std::optional<ObjectId> expected{};
   bool keeps_folder = false;  // kFolderExists if a folder or a submodule has `path`.
+  // Whether the file becomes a symbolic link to its content, or a regular file. Nothing: its type stays.
+  std::optional<bool> is_link{};
 };
 
 // The detail of the errors below.

@@ -127,13 +127,15 @@ Status RewriteRemovedObjects(Repo& repo, const ObjectId& tree) {
 }
 
 // "MODE ID STAGE\tPATH"
-ConflictSide ParseConflictSide(std::string_view record) {
-  const std::string_view fields = TakeLine(record, '\t');
+ConflictSide ParseConflictSide(const Repo& repo, std::string_view record) {
+  std::string_view fields = TakeLine(record, '\t');
   ConflictSide side{.path = std::string(record),
                     .stage = fields.ends_with('1')   ? ConflictSide::Stage::kBase
                              : fields.ends_with('2') ? ConflictSide::Stage::kOurs
                                                      : ConflictSide::Stage::kTheirs};
   std::from_chars(fields.data(), fields.data() + fields.size(), side.mode, 8);
+  TakeLine(fields, ' ');
+  side.id = ObjectId::FromHex(repo.format(), TakeLine(fields, ' ')).value_or(repo.zero());
   return side;
 }
 
@@ -149,7 +151,7 @@ Result<Merged> MergeByGit(Repo& repo, const ObjectId& ours, const ObjectId& thei
                                        if (!tree) {
                                          tree = ObjectId::FromHex(repo.format(), record);
                                        } else if (!record.empty()) {
-                                         conflicts.push_back(ParseConflictSide(record));
+                                         conflicts.push_back(ParseConflictSide(repo, record));
                                        }
                                        return Ok();
                                      })));
@@ -164,13 +166,15 @@ Result<ObjectId> TreeOfCommit(Repo& repo, const ObjectId& commit) {
   return QUORATE_TRY(repo.ReadLinks(commit)).tree;
 }
 
+Result<ObjectId> TreeOfParent(Repo& repo, const git::CommitLinks& links, std::size_t parent) {
+  return links.parents.empty() ? repo.empty_tree() : TreeOfCommit(repo, links.parents.at(parent));
+}
+
 // Returns `tip` if the change has become empty. A commit that was empty before stays.
 Result<CommitOrConflict> Replay(Repo& repo, const ObjectId& tip, const ObjectId& commit,
                                 const Identity& committer) {
   const git::CommitLinks links = QUORATE_TRY(repo.ReadLinks(commit));
-  const ObjectId before = links.parents.empty()
-                              ? repo.empty_tree()
-                              : QUORATE_TRY(TreeOfCommit(repo, links.parents.front()));
+  const ObjectId before = QUORATE_TRY(TreeOfParent(repo, links, 0));
   const ObjectId onto = QUORATE_TRY(TreeOfCommit(repo, tip));
   const Merged merged = QUORATE_TRY(ApplyChange(repo, onto, before, links.tree));
   if (!merged.is_clean) {
@@ -227,6 +231,14 @@ Result<Merged> ApplyChange(Repo& repo, const ObjectId& onto, const ObjectId& bef
   const ObjectId base = QUORATE_TRY(scratch(before, {}, "base"));
   const ObjectId ours = QUORATE_TRY(scratch(onto, {base}, "ours"));
   return MergeByGit(repo, ours, QUORATE_TRY(scratch(after, {base}, "theirs")));
+}
+
+Result<Merged> ReplayChange(Repo& repo, const ObjectId& onto, const ObjectId& commit,
+                            ReplayKind kind, std::size_t parent) {
+  const git::CommitLinks links = QUORATE_TRY(repo.ReadLinks(commit));
+  const ObjectId before = QUORATE_TRY(TreeOfParent(repo, links, parent));
+  return kind == ReplayKind::kRevert ? ApplyChange(repo, onto, links.tree, before)
+                                     : ApplyChange(repo, onto, before, links.tree);
 }
 
 Result<CommitOrConflict> Rebase(Repo& repo, const ObjectId& upstream, const ObjectId& branch,

@@ -4,6 +4,7 @@
 // REQUIRES: the repository's objects are a draft (objects/draft_objects.h).
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -21,6 +22,7 @@ struct ConflictSide {
   std::string path;
   std::uint32_t mode = 0;
   Stage stage = Stage::kBase;
+  ObjectId id{};
 };
 
 struct Merged {
@@ -38,6 +40,13 @@ Result<Merged> MergeCommits(Repo& repo, const ObjectId& ours, const ObjectId& th
 // Applies the change from the tree `before` to the tree `after` to the tree `onto`, as a cherry-pick does.
 Result<Merged> ApplyChange(Repo& repo, const ObjectId& onto, const ObjectId& before,
                            const ObjectId& after);
+
+enum class ReplayKind : std::uint8_t { kCherryPick, kRevert };
+
+// Applies the change of `commit` against one of its parents to the tree `onto`, or undoes it there. `parent` counts
+// from 0. A first commit changes the empty tree. REQUIRES: `parent` is 0, or the commit has it.
+Result<Merged> ReplayChange(Repo& repo, const ObjectId& onto, const ObjectId& commit,
+                            ReplayKind kind, std::size_t parent = 0);
 
 struct CommitOrConflict {
   std::optional<ObjectId> commit{};  // Nothing: there is a conflict.

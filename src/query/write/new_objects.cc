@@ -118,10 +118,14 @@ std::string Identity::Date() const {
 
 Result<Identity> AuthorOf(Repo& repo, const ObjectId& commit) {
   const std::shared_ptr<const Mailmap> mailmap = QUORATE_TRY(Mailmap::Of(repo));
-  const std::optional<Person> person = QUORATE_TRY(ReadCommit(repo, commit, mailmap.get())).author;
+  return AuthorOf(QUORATE_TRY(ReadCommit(repo, commit, mailmap.get())));
+}
+
+Result<Identity> AuthorOf(const CommitText& commit) {
+  const std::optional<Person>& person = commit.author;
   if (!person) {
     return Error(Code::kInvalidArgument,
-                 fmt::format("the commit {} has no author", commit.ToHex()));
+                 fmt::format("the commit {} has no author", commit.id.ToHex()));
   }
   constexpr std::size_t kZoneBytes = 5;
   const std::string& zone = person->timezone;

@@ -14,6 +14,8 @@
 
 namespace quorate::query {
 
+struct CommitText;
+
 struct Identity {
   std::string name{};
   std::string email{};
@@ -25,6 +27,8 @@ struct Identity {
 };
 // The author of a commit, with the names of HEAD's mailmap. kInvalidArgument: it has none.
 Result<Identity> AuthorOf(Repo& repo, const ObjectId& commit);
+// Returns the author as `commit` has it. kInvalidArgument: it has none.
+Result<Identity> AuthorOf(const CommitText& commit);
 
 struct NewCommit {
   ObjectId tree{};

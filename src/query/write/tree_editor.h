@@ -17,6 +17,9 @@
 
 namespace quorate::query {
 
+inline constexpr std::uint32_t kPlainFileMode = 0100644;
+inline constexpr std::uint32_t kExecutableFileMode = 0100755;
+
 // Keeps the changes, and the entries of the last few folders. All paths are clean and not empty. REQUIRES: the repository's
 // objects are a draft.
 class TreeEditor {

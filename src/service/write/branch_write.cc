@@ -13,7 +13,9 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/check.h"
 #include "base/fault_point.h"
+#include "base/field_error.h"
 #include "git/protocol/push_report.h"
 #include "git/ref_name.h"
 #include "net/asio.h"
@@ -293,7 +295,7 @@ BranchWriter::Attempt BranchWriter::PushOnce() {
     return earlier;
   }
   const std::optional<git::ObjectId> tip = QUORATE_TRY(TipIn(snapshot));
-  const git::ObjectId commit = QUORATE_TRY(Build({draft->repo(), snapshot, tip}));
+  const git::ObjectId commit = QUORATE_TRY(Build({draft->repo(), snapshot, tip, draft.get()}));
   if (commit == tip) {
     return std::optional(Written{.before = tip, .after = commit});
   }
@@ -428,6 +430,20 @@ Status CheckWrittenName(std::string_view name) {
                fmt::format("'{}' cannot be the full name of a reference", Printable(name)));
 }
 
+// `kind` is the word for the references below `prefix`, and the request's field that names one.
+Result<Written> WriteInQueue(Worker& worker, const RequestContext& context,
+                             const RepositoryHandle& repository, const BranchWrite& write,
+                             std::string_view prefix, std::string_view kind) {
+  const Services& services = worker.services();
+  QUORATE_TRY(Authorize(services.deps.node.access(), context, Action::kPush, repository->name()));
+  QUORATE_TRY(AboutField(kind, CheckWrittenName(write.branch)));
+  if (!write.branch.starts_with(prefix)) {
+    return FieldError(kind, fmt::format("{} is not a {}", Printable(write.branch), kind));
+  }
+  const CommitQueues::Place place(services.commit_queues, {repository.get(), write.branch});
+  return BranchWriter(worker, context, repository, write, place.queue()).Run();
+}
+
 }  // namespace
 
 Result<std::string> NameWrite(RequestContext& context, cluster::Repository& repository) {
@@ -441,15 +457,13 @@ Result<std::string> NameWrite(RequestContext& context, cluster::Repository& repo
 
 Result<Written> WriteBranch(Worker& worker, const RequestContext& context,
                             const RepositoryHandle& repository, const BranchWrite& write) {
-  const Services& services = worker.services();
-  QUORATE_TRY(Authorize(services.deps.node.access(), context, Action::kPush, repository->name()));
-  QUORATE_TRY(CheckWrittenName(write.branch));
-  if (!write.branch.starts_with("refs/heads/")) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("{} is not a branch", Printable(write.branch)));
-  }
-  const CommitQueues::Place place(services.commit_queues, {repository.get(), write.branch});
-  return BranchWriter(worker, context, repository, write, place.queue()).Run();
+  return WriteInQueue(worker, context, repository, write, "refs/heads/", "branch");
+}
+
+Result<Written> WriteTagRef(Worker& worker, const RequestContext& context,
+                            const RepositoryHandle& repository, const BranchWrite& write) {
+  QUORATE_CHECK(!write.is_light);
+  return WriteInQueue(worker, context, repository, write, "refs/tags/", "tag");
 }
 
 Result<Written> WriteRefs(Worker& worker, const RequestContext& context,

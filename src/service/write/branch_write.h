@@ -30,11 +30,14 @@ namespace quorate::service {
 // functions below. kInvalidArgument: the client's id is malformed.
 Result<std::string> NameWrite(RequestContext& context, cluster::Repository& repository);
 
+class Draft;
+
 // The state on which a commit is built. The objects of `repo` are a draft.
 struct BranchBase {
   query::Repo& repo;
   const txn::Snapshot& snapshot;
   std::optional<git::ObjectId> tip;  // Nothing: the branch does not exist.
+  Draft* draft = nullptr;  // The owner of `repo`. It may be null only if the write is light.
 };
 
 struct BranchWrite {
@@ -62,6 +65,11 @@ struct BranchMoved final : ErrorDetail {
 
 // Also fails like `write.build`.
 Result<Written> WriteBranch(Worker& worker, const RequestContext& context,
+                            const RepositoryHandle& repository, const BranchWrite& write);
+
+// Does the same for a tag: `write.branch` is its full name, and `write.build` returns its object. REQUIRES: the write is
+// not light.
+Result<Written> WriteTagRef(Worker& worker, const RequestContext& context,
                             const RepositoryHandle& repository, const BranchWrite& write);
 
 // Carries out all commands or none. Their objects exist already.

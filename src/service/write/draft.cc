@@ -47,9 +47,9 @@ Result<std::unique_ptr<Draft>> Draft::Open(Worker& worker, const RequestContext&
   return draft;
 }
 
-Status Draft::Refresh() {
-  reader_ =
-      QUORATE_TRY(RepositoryReader::Open(worker_, context_, repository_, {.objects = &objects_}));
+Status Draft::Refresh(const txn::Snapshot* snapshot) {
+  reader_ = QUORATE_TRY(RepositoryReader::Open(worker_, context_, repository_,
+                                               {.snapshot = snapshot, .objects = &objects_}));
   return Ok();
 }
 

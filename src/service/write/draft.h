@@ -35,8 +35,8 @@ class Draft {
   // Valid until Refresh().
   query::Repo& repo() { return reader_->repo(); }
 
-  // Takes the newest references, and keeps the new objects.
-  Status Refresh();
+  // Takes the references of `snapshot`, or the newest ones if it is null. Keeps the new objects.
+  Status Refresh(const txn::Snapshot* snapshot = nullptr);
   // Copies what a commit of another repository needs and this one lacks. At most once.
   Status Import(ImportSource& source, const git::ObjectId& commit);
 

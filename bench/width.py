@@ -26,6 +26,8 @@ type Step = Callable[[str], object]  # It gets the id of a commit.
 
 WIDE_COMMITS = 500  # The length of the history that a wide diff spans, if there are so many.
 WORD = "input"
+PATTERN = r"\binput(, [0-9]+7)?\)"
+RARE_AUTHOR = "nobody@example.org"  # Both sides read every commit.
 
 
 @dataclasses.dataclass(frozen=True)
@@ -88,6 +90,10 @@ class Subject:
         while cursor := json.loads(self.get(route, **parameters))["next"]:
             parameters["cursor"] = cursor
 
+    def post(self, route: str, **members: object) -> None:
+        url = f"{self.server.url}/api/v1/repositories/{self.name}.git/{route}"
+        urllib.request.urlopen(urllib.request.Request(url, json.dumps(members).encode(), {"Content-Type": "application/json"})).read()
+
     def call(self, method: str, fields: dict[int, int | str | bytes]) -> None:
         self.storage.client.call(method, [message({1: self.gitaly, **fields})])
 
@@ -110,6 +116,25 @@ def api_works(it: Subject) -> Iterator[Work]:
     )
     yield Work("blame", lambda c: it.get_all("blame", rev=c, path=it.file, limit=10_000), it.stock(lambda c: ["blame", "-p", c, "--", it.file]))
     yield Work("search", lambda c: it.get_all("search", rev=c, q=WORD, limit=1000), it.stock(lambda c: ["grep", "-inIF", WORD, c]))
+    yield Work(
+        "search by pattern",
+        lambda c: it.get_all("search", rev=c, q=PATTERN, regex="true", limit=1000),
+        it.stock(lambda c: ["grep", "-inIP", PATTERN, c]),
+    )
+    yield Work(
+        "recursive tree",
+        lambda c: it.get_all("tree", rev=c, recursive="true", limit=10_000),
+        it.stock(lambda c: ["ls-tree", "-r", "-t", "--long", c]),
+    )
+    yield Work(
+        "history of an author",
+        lambda c: it.get_all("commits", rev=c, author=RARE_AUTHOR),
+        it.stock(lambda c: ["log", "-i", "-F", f"--author={RARE_AUTHOR}", c]),
+    )
+    until = int(git("log", "-1", "--format=%ct", it.line[len(it.line) // 2], folder=it.peer))
+    yield Work(
+        "history until a date", lambda c: it.get("commits", rev=c, until_unix=until), it.stock(lambda c: ["log", "-50", f"--min-age={until}", c])
+    )
     for kind in ("tar.gz", "zip"):
         yield from archive_works(it, kind)
 
@@ -123,6 +148,116 @@ def archive_works(it: Subject, kind: str) -> Iterator[Work]:
     stock = it.stock(lambda c: ["archive", f"--format={kind}", c])
     yield Work(kind, download, stock, target=None)
     yield Work(f"{kind} again", download, stock, target=0.1, prepare=download)
+
+
+class Operations:
+    """For each commit, both sides get the branches `ours` and `theirs`, which have each written one file since then.
+
+    Stock Git works without a checkout wherever it can, as a server would. Neither side runs hooks.
+    """
+
+    def __init__(self, it: Subject) -> None:
+        self.it = it
+        self.variables = {"GIT_INDEX_FILE": str(it.folder / "index")}
+        self.variables |= {
+            f"GIT_{role}_{key}": value for role in ("AUTHOR", "COMMITTER") for key, value in (("NAME", "B"), ("EMAIL", "b@example.org"))
+        }
+        self.count = 0
+        self.ours = self.theirs = self.diff = self.mail = ""
+        self.checkout = it.folder / "checkout"
+
+    def git(self, *words: str, given: str = "", status: int = 0) -> str:
+        command = ["git", "-C", str(self.it.peer), *words]
+        done = subprocess.run(command, input=given, capture_output=True, text=True, env=os.environ | self.variables, check=False)
+        if done.returncode != status:
+            sys.exit(f"{' '.join(command)}: {done.stderr}")
+        return done.stdout
+
+    def line(self, *words: str, given: str = "", status: int = 0) -> str:
+        return self.git(*words, given=given, status=status).partition("\n")[0]
+
+    def commit(self, tree: str, *parents: str) -> str:
+        return self.line("commit-tree", "-m", "Work", *(f"-p{parent}" for parent in parents), tree)
+
+    def with_file(self, base: str, path: str, content: str, mode: str = "100644") -> str:
+        """Returns a tree."""
+        self.git("read-tree", base)
+        self.git("update-index", "--add", "--cacheinfo", mode, self.line("hash-object", "-w", "--stdin", given=content), path)
+        return self.line("write-tree")
+
+    def prepare(self, commit: str, conflicts: bool = False) -> None:
+        self.count += 1
+        self.ours = self.commit(self.with_file(commit, "bench/ours", f"ours {self.count}\n"), commit)
+        self.theirs = self.commit(self.with_file(commit, "bench/ours" if conflicts else "bench/theirs", f"theirs {self.count}\n"), commit)
+        self.diff = self.git("diff", commit, self.theirs)
+        self.mail = self.git("format-patch", "--stdout", "-1", self.theirs)
+        self.git("push", "--quiet", f"{self.it.server.url}/{self.it.name}.git", f"+{self.ours}:refs/heads/ours", f"+{self.theirs}:refs/heads/theirs")
+
+    def prepare_conflict(self, commit: str) -> None:
+        self.prepare(commit, conflicts=True)
+
+    def land(self, tree: str, *parents: str) -> None:
+        self.git("update-ref", "refs/heads/ours", self.commit(tree, self.ours, *parents))
+
+    def merge(self, status: int = 0) -> str:
+        return self.line("merge-tree", "--write-tree", self.ours, self.theirs, status=status)
+
+    def replay(self, before: str, after: str) -> None:
+        self.git("read-tree", "-i", "-m", "--aggressive", before, self.ours, after)
+        self.land(self.line("write-tree"))
+
+    def apply(self) -> None:
+        self.git("read-tree", self.ours)
+        self.git("apply", "--cached", given=self.diff)
+        self.land(self.line("write-tree"))
+
+    def prepare_index(self, commit: str) -> None:
+        self.prepare(commit)
+        self.git("read-tree", self.ours)
+
+    def prepare_checkout(self, commit: str) -> None:
+        self.prepare(commit)
+        if not self.checkout.exists():
+            run("git", "clone", "--quiet", "--shared", self.it.peer, self.checkout)
+        run("git", "-C", self.checkout, "checkout", "--quiet", "--detach", self.ours)
+
+    def am(self) -> None:
+        people = {key: value for key, value in self.variables.items() if key != "GIT_INDEX_FILE"}
+        run("git", "-C", self.checkout, "am", "--quiet", given=self.mail.encode(), variables=people)
+
+
+def operation_works(it: Subject) -> Iterator[Work]:
+    both = Operations(it)
+
+    def write(name: str, route: str, members: Callable[[], dict[str, object]], stock: Step, prepare: Step = both.prepare) -> Work:
+        return Work(name, lambda _: it.post(route, branch="ours", **members()), stock, prepare=prepare)
+
+    def preview(_: str) -> None:
+        it.get("merge-preview", base="ours", rev="theirs")
+
+    yield Work("preview of a merge", preview, lambda _: both.merge(), prepare=both.prepare)
+    yield Work("preview of a conflict", preview, lambda _: both.git("show", f"{both.merge(status=1)}:bench/ours"), prepare=both.prepare_conflict)
+    yield write("squash", "merges", lambda: {"source": "theirs", "squash": True}, lambda _: both.land(both.merge()))
+    yield write(
+        "merge with a resolution",
+        "merges",
+        lambda: {"old": both.ours, "source": both.theirs, "resolutions": [{"path": "bench/ours", "content": "both\n"}]},
+        lambda _: both.land(both.with_file(both.merge(status=1), "bench/ours", "both\n"), both.theirs),
+        both.prepare_conflict,
+    )
+    yield write("cherry-pick", "cherry-picks", lambda: {"commit": "theirs"}, lambda c: both.replay(c, both.theirs), both.prepare_index)
+    yield write("revert", "reverts", lambda: {"commit": "ours"}, lambda c: both.replay(both.ours, c), both.prepare_index)
+    yield write("patch", "patches", lambda: {"patch": both.diff, "message": "Work"}, lambda _: both.apply())
+    yield write("mailed patch", "patches", lambda: {"patch": both.mail}, lambda _: both.am(), both.prepare_checkout)
+    yield write(
+        "symbolic link",
+        "commits",
+        lambda: {"message": "Work", "files": [{"path": "bench/link", "content": "ours", "link": True}]},
+        lambda _: both.land(both.with_file(both.ours, "bench/link", "ours", "120000")),
+    )
+    yield Work(
+        "annotated tag", lambda c: it.post("tags", tag=f"v-{c}", target=c, message="Work"), lambda c: both.git("tag", "-m", "Work", f"v-{c}", c)
+    )
 
 
 def gitaly_works(it: Subject) -> Iterator[Work]:
@@ -291,6 +426,8 @@ def width_rows(
             ("command", command_works(it)),
         ):
             measure(bench, it, interface, works, bench.seconds / 2)
+    for it in subjects:
+        measure(bench, it, "API", operation_works(it), bench.seconds / 2)
     key = add_key(next(iter(subjects)))
     for it in subjects:
         measure(bench, it, "SSH", ssh_works(it, key), bench.seconds / 2)

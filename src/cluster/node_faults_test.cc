@@ -139,8 +139,14 @@ class NodeFaultsTest : public testing::TestWithParam<LogMode> {
     std::shared_ptr<Partition> meta = opening.get().value();
     {
       const auto strand = world_.storage.NewStrand();
+      const ClusterVersion unloaded(1, world_.wall, world_.logger, {});
+      const EventFeed events({.self = {},
+                              .cluster_id = {},
+                              .meta = meta->transactions(),
+                              .version = unloaded,
+                              .clock = world_.wall});
       Catalog catalog(*strand, {});
-      ASSERT_TRUE(catalog.Load(meta->transactions()));
+      ASSERT_TRUE(catalog.Load(meta->transactions(), events));
       change(catalog);
     }
     std::promise<void> stopped;

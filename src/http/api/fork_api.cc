@@ -26,8 +26,7 @@ Result<std::optional<service::ForkStart>> FindStartOfFork(service::Worker& worke
   QUORATE_TRY(json.CheckNotEmpty("rev"));
   const std::optional<std::string> revision = QUORATE_TRY(json.Text("rev"));
   const bool keeps_history = QUORATE_TRY(json.Flag("history")).value_or(true);
-  const std::optional<std::string> message = QUORATE_TRY(json.Text("message"));
-  if (keeps_history && (message || json.Has("author"))) {
+  if (keeps_history && (json.Has("message") || json.Has("author"))) {
     return FieldError("history", R"("message" and "author" need "history": false)");
   }
   if (keeps_history && !revision) {
@@ -35,7 +34,7 @@ Result<std::optional<service::ForkStart>> FindStartOfFork(service::Worker& worke
   }
   std::optional<service::CommitWords> root;
   if (!keeps_history) {
-    root = QUORATE_TRY(WordsIn(json, DefaultsOfWrite(request), message.value_or("Initial commit")));
+    root = QUORATE_TRY(WordsIn(json, DefaultsOfWrite(request), "Initial commit"));
   }
   return std::optional(QUORATE_TRY(service::PrepareForkStart(
       worker, request.context, request.repository, revision.value_or("HEAD"), root)));

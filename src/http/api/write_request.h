@@ -22,9 +22,9 @@ struct WriteDefaults {
 };
 
 WriteDefaults DefaultsOfWrite(const Request& request);
-// Reads the members "author" and "committer".
+// Reads the members "message", "author" and "committer". Without `usual_message` the first is required.
 Result<service::CommitWords> WordsIn(const JsonRequest& body, const WriteDefaults& defaults,
-                                     std::string message);
+                                     std::optional<std::string> usual_message);
 
 template <class Change>
 struct BranchRequest {
@@ -36,6 +36,14 @@ Result<BranchRequest<service::FilesCommit>> ParseCommitRequest(const std::string
                                                                const WriteDefaults& defaults);
 Result<BranchRequest<service::BranchMerge>> ParseMergeRequest(const std::string& body,
                                                               const WriteDefaults& defaults);
+Result<BranchRequest<service::CommitReplay>> ParseCherryPickRequest(const std::string& body,
+                                                                    const WriteDefaults& defaults);
+Result<BranchRequest<service::CommitReplay>> ParseRevertRequest(const std::string& body,
+                                                                const WriteDefaults& defaults);
+Result<BranchRequest<service::BranchPatch>> ParsePatchRequest(const std::string& body,
+                                                              const WriteDefaults& defaults);
+Result<BranchRequest<service::AnnotatedTag>> ParseTagRequest(const std::string& body,
+                                                             const WriteDefaults& defaults);
 Result<std::vector<git::PushCommand>> ParseRefsRequest(const std::string& body,
                                                        git::ObjectFormat format);
 

@@ -2,7 +2,6 @@
 
 #include <memory>
 
-#include "base/field_error.h"
 #include "query/write/new_objects.h"
 #include "service/write/draft.h"
 
@@ -17,8 +16,7 @@ Result<ForkStart> PrepareForkStart(Worker& worker, const RequestContext& context
   const std::string no_branch;
   const BranchChanges changes(worker, context, *origin, no_branch);
   const git::ObjectId commit = QUORATE_TRY(
-      AboutField("rev", changes.Resolve({.repo = repo, .snapshot = snapshot, .tip = {}}, revision),
-                 Code::kNotFound));
+      changes.Resolve({.repo = repo, .snapshot = snapshot, .tip = {}}, revision, "rev"));
   if (!root) {
     return ForkStart{.commit = commit};
   }

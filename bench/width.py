@@ -260,6 +260,26 @@ def operation_works(it: Subject) -> Iterator[Work]:
     )
 
 
+def fork_works(it: Subject) -> Iterator[Work]:
+    """Both sides end with a repository that serves nothing but the commit, with or without its history."""
+
+    def fork(commit: str, history: bool) -> None:
+        name = f"started/{history}-{commit}"
+        it.post("fork", name=name, rev=commit, history=history)
+        # The refusal of an unknown id waits until the fork has dropped the origin's other objects.
+        headers = {"Content-Type": "application/x-git-upload-pack-request", "Git-Protocol": "version=2"}
+        request = packets("command=fetch", f"want {'f' * len(commit)}", "done")
+        urllib.request.urlopen(urllib.request.Request(f"{it.server.url}/{name}.git/git-upload-pack", request, headers)).read()
+
+    def fetch(commit: str, *options: str) -> None:
+        folder = it.folder / f"started-{len(options)}-{commit}"
+        run("git", "init", "--bare", folder)
+        run("git", "-C", folder, "fetch", *options, it.peer, f"{commit}:refs/heads/main")
+
+    yield Work("fork at a commit", lambda c: fork(c, history=True), fetch)
+    yield Work("fork without history", lambda c: fork(c, history=False), lambda c: fetch(c, "--depth=1"))
+
+
 def gitaly_works(it: Subject) -> Iterator[Work]:
     """The part `queries` has the small calls."""
     yield Work(
@@ -428,6 +448,7 @@ def width_rows(
             measure(bench, it, interface, works, bench.seconds / 2)
     for it in subjects:
         measure(bench, it, "API", operation_works(it), bench.seconds / 2)
+        measure(bench, it, "API", fork_works(it), bench.seconds / 2)
     key = add_key(next(iter(subjects)))
     for it in subjects:
         measure(bench, it, "SSH", ssh_works(it, key), bench.seconds / 2)

@@ -16,6 +16,7 @@
 
 #include "cluster/cluster_admin.h"
 #include "cluster/meta/catalog.h"
+#include "cluster/meta/event_feed.h"
 #include "cluster/node.h"
 #include "cluster/partition/partition.h"
 #include "cluster/testing/world.h"

@@ -26,6 +26,13 @@ class WebhooksTest : public RepositoryTest {
   }
 
   // Like a restart, it forgets what is not stored.
+  auto AddWithoutEpoch(const env::WallClock& clock) {
+    return access::AccessChanges(world_.node->meta(), world_.random, clock, world_.node->access(),
+                                 "test",
+                                 [](txn::Transaction&, const access::Event&) { return Ok(); })
+        .AddWebhook("ci", {.url = server_.url()});
+  }
+
   void StartWebhooks() {
     webhooks_.emplace(
         WebhooksOptions{
@@ -130,12 +137,7 @@ TEST_F(WebhooksTest, AWebhookGetsExactlyTheLaterPushesWhateverTheClockShows) {
 
 TEST_F(WebhooksTest, AWebhookWithoutAnEpochLosesNoLaterPushToAClock) {
   ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
-  const auto add_by = [this](const env::WallClock& clock) {
-    return access::AccessChanges(world_.node->meta(), world_.random, clock, world_.node->access(), "test",
-                                 [](txn::Transaction&, const access::Event&) { return Ok(); })
-        .AddWebhook("ci", {.url = server_.url()});
-  };
-  ASSERT_TRUE(add_by(world_.wall));
+  ASSERT_TRUE(AddWithoutEpoch(world_.wall));
   world_.clock.ahead = -std::chrono::days(1);
   Push({"refs/tags/a"}, "text");
   world_.clock.ahead = std::chrono::days(0);
@@ -182,7 +184,7 @@ TEST_F(WebhooksWithoutEpochsTest, ALaterRepositoryIsFollowedFromItsStartWhatever
   cluster::SetClock elsewhere;
   elsewhere.ahead = std::chrono::hours(1);
   ASSERT_TRUE(world_.node->metadata().ChangeAccess("test").RemoveWebhook("ci"));
-  ASSERT_TRUE(add_by(env::WallClock(elsewhere)));
+  ASSERT_TRUE(AddWithoutEpoch(env::WallClock(elsewhere)));
   repository_ = world_.Create("later").value();
   Push({"refs/heads/main"}, "text");
   EXPECT_EQ(State().delivered, Lsn{});

@@ -155,8 +155,8 @@ def resolve(conflicts: dict[str, dict[str, dict[str, str]]]) -> list[dict[str, s
         action = chance.choice(["ours", "theirs", "delete", *(["write"] * 2 if is_plain else [])])
         if action in sides and b"<<<<<<<" in output("cat-file", "blob", sides[action]["id"]):
             action = "delete"  # The API refuses a side with markers.
-        if git("ls-files", f"{path}/"):
-            action = "delete"  # A folder has the path.
+        if any(other.startswith(f"{path}/") or path.startswith(f"{other}/") for other in records("ls-files", "-z")):
+            action = "delete"  # A file and a folder would have the same path.
         resolutions.append({"path": path, "action": action} | ({"content": "resolved\n"} if action == "write" else {}))
         side = sides.get(action)
         if action == "write":
@@ -186,7 +186,10 @@ def compare_write(kind: str, route: str, body: dict[str, object], words: list[st
     else:
         seen[f"clean {kind}"] += 1
     run("commit", "--quiet", "--cleanup=strip", *(["--message", str(body["message"])] if "message" in body else ["--no-edit"]))
-    same((status, answer.get("commit")), (200, git("rev-parse", "HEAD")), body, answer)
+    same(status, 200, body, answer)
+    # Where renames collide, Git can leave markers in a file that it does not list. They name the sides in other words here.
+    if not conflicts or run("grep", "--quiet", "^<<<<<<<<", "HEAD").returncode:
+        same(answer["commit"], git("rev-parse", "HEAD"), body, answer)
 
 
 def compare_preview(ours: str, theirs: str) -> None:

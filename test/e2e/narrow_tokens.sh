@@ -28,6 +28,8 @@ writes_only_its_own() {
     same "$(commit_on "$1" "$2/api")" 200 && same "$(commit_on "$1" main)" 403 && grep "may write only" answer &&
     same "$(ask "$1" POST $shop/merges '{"branch":"main","source":"'"$2"'/api"}')" 403 &&
     same "$(ask "$1" POST $shop/refs '{"refs":[{"ref":"refs/heads/other","old":"'"$first"'","new":null}]}')" 403 &&
+    same "$(ask "$1" POST $shop/tags '{"tag":"v1","target":"main","message":"m"}')" 403 && grep "may write only" answer &&
+    same "$(ask "$1" POST $shop/cherry-picks '{"branch":"main","commit":"'"$2"'/api"}')" 403 &&
     same "$(ask "$1" POST $shop/consumers '{"name":"c"}')" 403 && same "$(ask "$1" PUT $shop/import '{"state":"finished"}')" 403 &&
     same "$(ask "$1" POST /apps/shop.git/info/lfs/locks '{"path":"a"}')" 403 && same "$(ask "$1" POST /apps/shop.git/info/lfs/locks/verify '{}')" 200 &&
     same "$(ask "$1" PUT "/apps/shop.git/info/lfs/objects/$(printf '{}' | sha256sum | cut -c-64)" '{}')" 200 &&

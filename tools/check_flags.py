@@ -16,6 +16,7 @@ OTHER_MODULES = {"cli", "exporter", "gitlab", "server", "sim", "ssh"}
 
 ALLOWED = {
     # For Git and Git LFS.
+    "query/write/plain_diff.cc": "--git",
     "service/lfs/locks.cc": "--force",
     "service/push/first_push.cc": "--object-format --reuse-name",
     # For an operator who starts, repairs or restores a node.
@@ -34,7 +35,7 @@ ALLOWED = {
     "cluster/partition/group_survey.cc": "--force",
     "cluster/placement/removal_waits.cc": "--force",
     "mirror/missing_files.cc": "--missing",
-    "service/advice.cc": "--expires --level --scope --server --user",
+    "service/advice.cc": "--expires --level --refs --scope --server --user",
     "service/authenticate.cc": "--admin",
     "service/authorize.cc": "--server",
     "txn/usage.cc": "--prune",
@@ -43,7 +44,7 @@ ALLOWED = {
 LITERAL = r'R"(?P<mark>\w*)\((?P<raw>.*?)\)(?P=mark)"|"(?P<plain>(?:[^"\\\n]|\\.)*)"'
 TOKEN = re.compile(rf"//[^\n]*|'(?:[^'\\\n]|\\.)'|{LITERAL}|\S", re.DOTALL)
 FLAG = re.compile(r"(?<![\w-])--[a-z][a-z-]*")
-FLAGS_OF_GIT = {"--all", "--force", "--list", "--prune", "--refs", "--strict"}  # Our commands have these too.
+FLAGS_OF_GIT = {"--all", "--follow", "--force", "--list", "--prune", "--refs", "--strict"}  # Our commands have these too.
 OTHER_COMMAND = re.compile(r"`(?:git|iconv) [^`]*`")
 # An argument of a child process has no spaces, except in a format for Git.
 ARGUMENT = re.compile(r"\S*|--[a-z-]+=.*", re.DOTALL)

@@ -25,6 +25,11 @@ Status CheckNotSuspended(const std::string& name, const User& user) {
                            name));
 }
 
+// The credential of a self-signed token is "KEY" or "KEY:JOB".
+std::string SigningKeyOf(const Caller& caller) {
+  return caller.credential.substr(0, caller.credential.find(':'));
+}
+
 }  // namespace
 
 Status AccessTable::CheckCurrent() const {
@@ -218,7 +223,8 @@ Status AccessTable::CheckStillValid(const Caller& caller) const {
   const bool has_record =
       caller.record.empty() || tokens_.contains(caller.record) || ssh_keys_.contains(caller.record);
   const bool has_session = caller.session.empty() || sessions_.contains(caller.session);
-  if (!has_record || !has_session || !users_.contains(caller.user)) {
+  const bool has_key = !caller.is_self_signed || signing_keys_.contains(SigningKeyOf(caller));
+  if (!has_record || !has_session || !has_key || !users_.contains(caller.user)) {
     return Error(Code::kUnauthenticated, "the credential is unknown or was revoked");
   }
   return CheckNotSuspended(caller.user, users_.at(caller.user));
@@ -234,6 +240,9 @@ std::vector<std::string> AccessTable::RecordsOf(const Caller& caller) const {
   }
   if (!caller.session.empty()) {
     keys.push_back(caller.session);
+  }
+  if (caller.is_self_signed) {
+    keys.push_back(Key{.kind = Key::Kind::kSigningKey, .first = SigningKeyOf(caller)}.Encode());
   }
   const MutexLock lock(mutex_);
   if (const auto user = users_.find(caller.user);

@@ -54,9 +54,8 @@ TEST_F(AccessTest, ARepositoryThatMayNotBeReadLooksLikeNone) {
   EXPECT_EQ(Status(secret), "404");
   EXPECT_EQ(Body(secret), "there is no repository secret that user bob may read\n");
   EXPECT_EQ(Body(none), "there is no repository hidden that user bob may read\n");
-  EXPECT_EQ(
-      As(bob_, "GET", "/api/v1/repositories"),
-      "200 {\"repositories\":[{\"name\":\"a\",\"partition\":2,\"object_format\":\"sha1\"}]}\n");
+  EXPECT_THAT(As(bob_, "GET", "/api/v1/repositories"),
+              testing::ContainsRegex(R"(^200 ."repositories":..("name":"a"),[^{]*$)"));
 }
 
 TEST_F(AccessTest, WhoMayOnlyReadIsToldBeforeThePackIsSent) {

@@ -16,6 +16,7 @@
 namespace quorate::http {
 namespace {
 
+using testing::ContainsRegex;
 using testing::HasSubstr;
 using testing::Not;
 using testing::StartsWith;
@@ -67,10 +68,14 @@ TEST_F(ServerTest, WhatIsNotServedIsRefusedCleanly) {
 
 TEST_F(ServerTest, HeadIsAnsweredAsGetWithoutTheBody) {
   ASSERT_TRUE(world_.Create("a"));
-  const auto without_date = [](const std::string& response) {
+  const auto lasting_part = [](const std::string& response) {
     std::string head = response.substr(0, response.find("\r\n\r\n") + 4);
-    const std::size_t date = head.find("Date: ");
-    return head.erase(date, head.find("\r\n", date) - date);
+    for (const std::string_view name : {"Date: ", "X-Request-Id: ", "Server-Timing: "}) {
+      if (const std::size_t begin = head.find(name); begin != std::string::npos) {
+        head.replace(begin, head.find("\r\n", begin) - begin, name);
+      }
+    }
+    return head;
   };
   for (const std::string target : {
            "/a.git/info/refs?service=git-upload-pack",
@@ -89,7 +94,7 @@ TEST_F(ServerTest, HeadIsAnsweredAsGetWithoutTheBody) {
     const std::string head = Request("HEAD", target);
 
     EXPECT_EQ(Body(head), "") << target;
-    EXPECT_EQ(without_date(head), without_date(got)) << target;
+    EXPECT_EQ(lasting_part(head), lasting_part(got)) << target;
     EXPECT_THAT(head, HasSubstr("\r\nContent-Length: ")) << target;
   }
   EXPECT_EQ(Status(Request("HEAD", "/a.git/git-upload-pack")), "405");
@@ -412,11 +417,15 @@ TEST_F(ServerTest, RepositoriesAreAdministered) {
                  R"({"name":"g/p","object_format":"sha256","default_branch":"trunk"})")
                 .substr(0, 21),
             R"(201 {"name":"g/p","pa)");
-  EXPECT_THAT(Json("GET", "/api/v1/repositories/g/p"),
-              HasSubstr(R"("object_format":"sha256","head":"ref: refs/heads/trunk")"));
+  EXPECT_THAT(
+      Json("GET", "/api/v1/repositories/g/p"),
+      ContainsRegex(
+          R"("object_format":"sha256","created_unix":[0-9]+,"head":"ref: refs/heads/trunk")"));
   EXPECT_THAT(Json("GET", "/api/v1/repositories/g%2Fp"), StartsWith("200"));
-  EXPECT_THAT(Json("PATCH", "/api/v1/repositories/g/p", R"({"default_branch":"next"})"),
-              HasSubstr(R"("object_format":"sha256","head":"ref: refs/heads/next")"));
+  EXPECT_THAT(
+      Json("PATCH", "/api/v1/repositories/g/p", R"({"default_branch":"next"})"),
+      ContainsRegex(
+          R"("object_format":"sha256","created_unix":[0-9]+,"head":"ref: refs/heads/next")"));
   EXPECT_THAT(Json("GET", "/api/v1/repositories"), HasSubstr(R"([{"name":"g/p")"));
   EXPECT_THAT(Json("GET", "/api/v1/cluster"),
               HasSubstr("{\"nodes\":[{\"id\":1,\"http\":\"127.0.0.1:" +

@@ -3,7 +3,7 @@
 # shellcheck source=test/e2e/lib.sh
 source "$(dirname "$0")/lib.sh"
 
-before='' receiver_pid='' follower_pid='' receiver_port=$(free_port)
+before='' heard=0 receiver_pid='' follower_pid='' receiver_port=$(free_port)
 trap 'kill_own $receiver_pid $follower_pid; cleanup' EXIT
 
 # Appends each event of the feed to $work/received once. It fails while $work/received.away exists.
@@ -82,7 +82,14 @@ repository.renamed None apps/public" && since "$start" type >types && test_must_
 
 test_expect_success 'a right on a reused name does not show its former repository' '
   other=$(quorate user create other | token_in) && quorate repo create apps/fork && quorate grant set other admin apps/fork &&
-  (export QUORATE_TOKEN=$other && same "$(since "$start" type | grep repository)" repository.created)'
+  (export QUORATE_TOKEN=$other && same "$(since "$start" type | xargs)" "token.created repository.created grant.created" && quorate repo delete apps/fork &&
+    same "$(since "$start" type | xargs)" "token.created repository.created grant.created repository.deleted") &&
+  same "$(QUORATE_TOKEN=$reader since "$rights" type | grep -c grant)" 0 && quorate repo delete apps/shop && quorate repo create apps/shop &&
+  quorate grant set other admin apps/shop && QUORATE_TOKEN=$other since "$rights" name >names && test_must_fail grep staff names'
+
+test_expect_success 'a deletion records the mirrors that go with it' '
+  quorate repo create apps/mirrored && quorate mirror add apps/mirrored copy --from "http://127.0.0.1:$receiver_port/copy.git" && before=$(end) &&
+  quorate repo delete apps/mirrored && same "$(since "$before" type actor | xargs)" "mirror.deleted ann repository.deleted ann"'
 
 is_held() { test -s "$work/faults/cluster.event_after_change"; }
 has_unknown() { same "$(since "$before" type outcome)" "repository.configured unknown"; }
@@ -106,6 +113,16 @@ test_expect_success 'a follower and a webhook miss nothing when the leader of th
 test_expect_success 'the events of a receiver that is away wait' '
   touch "$work/received.away" && quorate repo create apps/late && eventually has_failed && rm "$work/received.away" &&
   quorate webhook set feed --secret new && eventually has_all "$work/received"'
+
+has_renaming() { same "$(tail -n +"$((heard + 1))" "$work/received" | show type scope source | grep repository)" "$1"; }
+test_expect_success 'a webhook of one repository follows its renaming, and learns no name beyond its scope' '
+  quorate webhook remove feed && heard=$(wc -l <"$work/received") && touch "$work/received.away" &&
+  quorate webhook add one "http://127.0.0.1:$receiver_port/" --scope apps/late --feed && quorate repo config set apps/late receive.denyDeletes true &&
+  quorate repo rename apps/late apps/later && rm "$work/received.away" && quorate webhook set one --secret new &&
+  eventually has_renaming "repository.configured apps/late None
+repository.renamed apps/later apps/late" && quorate webhook remove one && heard=$(wc -l <"$work/received") &&
+  quorate webhook add team "http://127.0.0.1:$receiver_port/" --scope team/ --feed && quorate repo fork secret/plan team/plan &&
+  eventually has_renaming "repository.created team/plan None"'
 
 is_archived() { grep --quiet --recursive "last-grant" "$work/archive/server"; }
 test_expect_success 'a restored server has the feed, and its readers continue at their positions' '

@@ -49,7 +49,10 @@ test_expect_success 'a creation and a fork can be repeated with their id, and on
       same "$(ask "$path" --header "$(named 1)" --json "$body")" 201 && same "$(cat answer)" "$(cat first)" &&
       same "$(ask "$path" --header "$(named 2)" --json "$body")" 409 && same "$(ask "$path" --json "$body")" 409 || return 1
   done &&
-  quorate repo rename apps/again0 apps/renamed && same "$(ask "" --header "$(named 1)" --json "{\"name\":\"apps/again0\"}")" 201'
+  same "$(ask /templates/shop.git/fork --header "$(named 1)" --json "{\"name\":\"apps/again0\"}")" 409 &&
+  body="{\"name\":\"apps/side\",\"rev\":\"side\"}" && same "$(ask /templates/shop.git/fork --header "$(named 3)" --json "$body")" 201 &&
+  git -C w push --quiet "$(QUORATE_TOKEN=$admin remote templates/shop)" :side && same "$(ask /templates/shop.git/fork --header "$(named 3)" --json "$body")" 201 &&
+  quorate repo delete apps/side && quorate repo rename apps/again0 apps/renamed && same "$(ask "" --header "$(named 1)" --json "{\"name\":\"apps/again0\"}")" 201'
 
 test_expect_success 'the list has a prefix and the times of creation' '
   same "$(quorate repo list apps/ | xargs)" "apps/again24 apps/new apps/old apps/renamed" &&
@@ -57,8 +60,12 @@ test_expect_success 'the list has a prefix and the times of creation' '
   same "$(value "len(answer[\"repositories\"]), answer[\"next\"], 0 < answer[\"repositories\"][0][\"created_unix\"] <= $(date +%s)")" "1 None True"'
 
 test_expect_success 'the administrator of a prefix restores only within it' '
-  test_must_fail quorate repo restore templates/shop --as apps/stolen 2>err && grep "not an administrator of" err &&
+  sleep 1 && moment=$(date --utc "+%F %T") && sleep 1 && test_must_fail quorate repo restore templates/shop --as apps/stolen 2>err && grep "not an administrator of" err &&
   test_must_fail quorate repo restore apps/old --as apps/copy --archive "$work/archive" 2>err && grep "not an administrator" err &&
-  QUORATE_TOKEN=$admin quorate repo rename apps/old private/old && test_must_fail quorate repo restore apps/old --as apps/stolen 2>err && grep "another prefix" err'
+  QUORATE_TOKEN=$admin quorate repo rename apps/old private/old && test_must_fail quorate repo restore apps/old --as apps/stolen 2>err && grep "another prefix" err &&
+  QUORATE_TOKEN=$admin quorate repo rename apps/new private/new && QUORATE_TOKEN=$admin quorate repo delete private/new &&
+  test_must_fail quorate repo restore apps/new --until "$moment" --as apps/stolen 2>err && grep "another prefix" err &&
+  QUORATE_TOKEN=$admin quorate repo rename private/old apps/returned && eventually quorate repo restore apps/returned --as apps/copy &&
+  test_must_fail quorate repo restore apps/returned --lsn 8 --as apps/stolen 2>err && grep "another prefix" err'
 
 test_done

@@ -85,7 +85,8 @@ test_expect_success 'it never exceeds its robot, and leaves nothing that outlast
   same "$(ask "$token" POST /api/v1/users/backend/tokens "{\"name\":\"x\"}")" 403 && same "$(ask "$token" POST /api/v1/session)" 400'
 
 test_expect_success 'the removal of the key, or of its robot, revokes the tokens on every node' '
-  quorate signing-key remove ec && for url in "${url_of[@]}"; do same "$(ask "$token" GET $shop)" 401 || return 1; done &&
+  { ask "$token" GET "/api/v1/events?after=now&wait=60" >waited & } && waiter=$! &&
+  quorate signing-key remove ec && wait "$waiter" && same "$(cat waited)" 401 && for url in "${url_of[@]}"; do same "$(ask "$token" GET $shop)" 401 || return 1; done &&
   token=$(sign rsa.pem rsa "{\"scope\":\"*\",\"level\":\"read\"}") && same "$(ask "$token" GET /api/v1/whoami)" 200 &&
   quorate user delete backend && quorate user create backend --robot && same "$(ask "$token" GET /api/v1/whoami)" 401'
 

@@ -94,7 +94,7 @@ test_expect_success 'a script learns the user and the protocol' '
   git -C w push "$remote/team/tool" main:told 2>said && grep "remote: ann by ssh" said'
 
 test_expect_success 'a session makes a token, and has no shell' '
-  token=$($GIT_SSH_COMMAND -p "$port" 127.0.0.1 token create new --expires 1d) && [[ $token == qrt_* ]] &&
+  token=$($GIT_SSH_COMMAND -p "$port" 127.0.0.1 token create new --expires 2d) && [[ $token == qrt_* ]] &&
   QUORATE_TOKEN=$token "$QUORATE" whoami --server "$url" | grep "ann, with token new" &&
   test_must_fail $GIT_SSH_COMMAND -p "$port" 127.0.0.1 2>err && grep "hello ann" err &&
   test_must_fail $GIT_SSH_COMMAND -p "$port" 127.0.0.1 "id; ls" 2>err && grep "no shell" err'

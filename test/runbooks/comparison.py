@@ -43,7 +43,10 @@ def lfs_request(node, name, route, body):
 
 def read_settings(node):
     clients.http(node, "GET", "/api/v1/repositories/absent")  # Passes a read barrier of the catalog.
-    return {path: [{key: item[key] for key in keys or item} for item in node.api(path)[kind]] for path, (kind, keys) in SETTINGS.items()}
+    return {
+        path: [{key: item[key] for key in keys or item} for item in node.api(path)[kind] if item.get("type") != "feed.restored"]
+        for path, (kind, keys) in SETTINGS.items()
+    }
 
 
 def compare_content(repository, url):

@@ -106,6 +106,7 @@ class Installation:
     def __init__(self, folder, random, disks):
         self.folder, self.random, self.disks, self.token = folder, random, disks, None
         self.machines, self.neighbours = [], []
+        self.undescribed = set()  # The walk's client fills it. Runbooks omit ".git", which the description does not.
         self.nodes = []  # Those that take clients. Threads read it, so it is replaced and never changed.
         self.links, self.bucket_link = SlowLinks(), SlowLinks()
         self.links.round_trip_seconds = random.uniform(0.004, 0.012)

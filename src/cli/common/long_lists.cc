@@ -49,7 +49,11 @@ Status ForEachRepository(ApiClient& client, const ItemVisitor& visit, const std:
   std::multimap<std::string, std::string> by_name;  // A name may be reused between two pages.
   QUORATE_TRY(ReadPages(
       client, "/api/v1/repositories", "repositories",
-      [&by_name](const Json& item) { by_name.emplace(Text(item, "name"), item.dump()); },
+      [&](const Json& item) {
+        if (Text(item, "name").starts_with(prefix)) {  // A node of 0.4.0 ignores the parameter.
+          by_name.emplace(Text(item, "name"), item.dump());
+        }
+      },
       prefix.empty() ? "" : "&prefix=" + PercentEncode(prefix)));
   for (const auto& [name, text] : by_name) {
     visit(Json::parse(text));

@@ -677,6 +677,10 @@ Status Catalog::StageEventOfState(txn::Transaction& transaction, const Edit& edi
   if (!event || was_seen == is_seen(edit.after)) {
     return Ok();
   }
+  for (access::Event& implied : access::DescribeChanges(transaction.StagedKeys(), /*now_unix=*/0)) {
+    implied.author = event->author;  // A deletion takes the mirrors with it.
+    QUORATE_TRY(events_->Stage(transaction, std::move(implied)));
+  }
   event->scope = edit.name;
   event->partition = event->partition == PartitionId{} ? edit.before->partition : event->partition;
   return events_->Stage(transaction, *std::move(event));

@@ -14,6 +14,7 @@
 #include "http/common/json_request.h"
 #include "service/commands/fork.h"
 #include "service/commands/fork_start.h"
+#include "service/commands/repeated_creation.h"
 #include "service/read/worker.h"
 
 namespace quorate::http {
@@ -45,15 +46,20 @@ Result<Json> MakeFork(service::Worker& worker, const Request& request) {
       request.body, {"name", "reuse_name", "rev", "history", "message", "author"}));
   const std::string name = QUORATE_TRY(json.RequiredText("name"));
   QUORATE_TRY(AboutField("name", git::CheckRepositoryName(name)));
-  const service::ForkChoices choices{
-      .start = QUORATE_TRY(FindStartOfFork(worker, request, json)),
-      .reuses_name = QUORATE_TRY(json.Flag("reuse_name")).value_or(false)};
+  const bool reuses_name = QUORATE_TRY(json.Flag("reuse_name")).value_or(false);
+  const Result<std::optional<service::ForkStart>> start = FindStartOfFork(worker, request, json);
   return worker.Command([&]() -> Result<Json> {
     const env::StageTimes::OnThisThread timing(worker.client().times());
-    QUORATE_TRY(AboutField(
-        "name",
-        service::Fork(request.services, request.context, *request.repository, name, choices),
-        Code::kAlreadyExists));
+    // The revision may be gone since an earlier attempt.
+    if (start || !request.Allows(service::Action::kCreate, name) ||
+        !QUORATE_TRY(service::FindEarlierCreation(request.node().metadata(), request.context, name,
+                                                  request.repository->partition()))) {
+      const service::ForkChoices choices{.start = QUORATE_TRY(start), .reuses_name = reuses_name};
+      QUORATE_TRY(AboutField(
+          "name",
+          service::Fork(request.services, request.context, *request.repository, name, choices),
+          Code::kAlreadyExists));
+    }
     return WithNameWarning(request, name, {{"name", name}, {"from", request.name}});
   });
 }

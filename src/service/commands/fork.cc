@@ -123,7 +123,7 @@ Status Fork(const Services& services, const RequestContext& context,
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kRead, origin.name()));
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
-  if (QUORATE_TRY(FindEarlierCreation(node.metadata(), context, name))) {
+  if (QUORATE_TRY(FindEarlierCreation(node.metadata(), context, name, origin.partition()))) {
     return Ok();
   }
   const NameReuse reuse = choices.reuses_name
@@ -172,7 +172,7 @@ Status Fork(const Services& services, const RequestContext& context,
   const Status announced = reuse.is_former ? AnnounceNameReuse(node.metadata()) : Ok();
   // Another attempt of this request may have overtaken it.
   if (!forked && forked.error().code() == Code::kAlreadyExists &&
-      QUORATE_TRY(FindEarlierCreation(node.metadata(), context, name))) {
+      QUORATE_TRY(FindEarlierCreation(node.metadata(), context, name, origin.partition()))) {
     return Ok();
   }
   QUORATE_TRY(forked);

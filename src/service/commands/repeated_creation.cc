@@ -15,7 +15,8 @@ Result<cluster::RepositoryCreation> CreationBy(const RequestContext& context) {
 
 Result<std::optional<cluster::CatalogRecord>> FindEarlierCreation(const cluster::Metadata& metadata,
                                                                   const RequestContext& context,
-                                                                  const std::string& name) {
+                                                                  const std::string& name,
+                                                                  PartitionId origin) {
   const std::string id = QUORATE_TRY(CreationBy(context)).transaction;
   if (id.empty()) {
     return std::optional<cluster::CatalogRecord>();
@@ -23,7 +24,7 @@ Result<std::optional<cluster::CatalogRecord>> FindEarlierCreation(const cluster:
   QUORATE_TRY(txn::AwaitSnapshot(metadata.meta));
   std::optional<cluster::CatalogRecord> record =
       metadata.catalog.Find(metadata.catalog.Resolve(name).value_or(PartitionId{}));
-  if (!record || record->creation.transaction != id) {
+  if (!record || record->creation.transaction != id || record->identity.forked_from != origin) {
     return std::optional<cluster::CatalogRecord>();
   }
   // An attempt whose node has failed is removed, which frees the name.

@@ -14,10 +14,11 @@ namespace quorate::service {
 Result<cluster::RepositoryCreation> CreationBy(const RequestContext& context);
 
 // Returns the record of the repository that has or had `name`, if an earlier attempt of this
-// request has created it. Fails with kUnavailable while that attempt is unfinished.
+// request has created it, as a fork of `origin` unless that is 0. Fails with kUnavailable while that attempt is unfinished.
 // REQUIRES: the caller may create `name`. Blocks.
 Result<std::optional<cluster::CatalogRecord>> FindEarlierCreation(const cluster::Metadata& metadata,
                                                                   const RequestContext& context,
-                                                                  const std::string& name);
+                                                                  const std::string& name,
+                                                                  PartitionId origin = {});
 
 }  // namespace quorate::service

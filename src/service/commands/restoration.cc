@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -93,9 +94,10 @@ Result<archive::ArchivedRepository> FindArchived(const cluster::Node& node,
   if (live != nullptr || named != nullptr) {
     return archive::ForRestoreAlone(contents, live != nullptr ? *live : *named);
   }
-  return Error(Code::kNotFound, "the archive has no repository " + from +
-                                    " at that time; name a time after it was created, and before "
-                                    "it was deleted. `quorate backup list` shows both");
+  return Error(Code::kNotFound,
+               "the archive has no repository " + from +
+                   " at that time; name a time after it was created, and before "
+                   "it was deleted. `quorate events` and `quorate backup list` show both");
 }
 
 struct Found {
@@ -209,14 +211,34 @@ Status AuthorizeSource(const access::AccessTable& table, const RequestContext& c
   return Authorize(table, context, Action::kRestoreWithin, std::string_view(name.begin(), differs));
 }
 
-// A rename may have moved the repository out of the caller's prefix, before or after the moment.
-Status AuthorizeArchived(const cluster::Node& node, const RequestContext& context,
-                         const std::string& name, const archive::ArchivedRepository& archived) {
-  for (const std::string& source :
-       {archived.name, node.catalog().FindName(archived.partition).value_or(name)}) {
+// A rename may have moved the repository out of the caller's prefix, before or after the moment. The manifests have it
+// only later, and do not tell the name at an entry.
+Status AuthorizeArchived(cluster::Node& node, const RequestContext& context,
+                         const std::string& name, const archive::ArchivedRepository& archived,
+                         const archive::Until& until) {
+  if (Authorize(node.access(), context, Action::kRestore)) {
+    return Ok();
+  }
+  const bool names_entry = until.lsn != archive::Until().lsn;
+  std::set<std::string> sources = {archived.name};
+  if (names_entry && !archived.identity.first_name.empty()) {
+    sources.insert(archived.identity.first_name);
+  }
+  std::string last = archived.name;
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  QUORATE_TRY(
+      cluster::ForEachEventAfter(meta, "", [&](std::string_view, const access::Event& event) {
+        if (event.type == "repository.renamed" && event.partition == archived.partition) {
+          last = event.scope;
+          sources.insert(names_entry ? event.source : archived.name);
+        }
+        return true;
+      }));
+  sources.insert(node.catalog().FindName(archived.partition).value_or(last));
+  for (const std::string& source : sources) {
     if (!AuthorizeSource(node.access(), context, name, source)) {
       return Error(Code::kPermissionDenied,
-                   "that repository was renamed to another prefix; ask an administrator");
+                   "that repository has had a name in another prefix; ask an administrator");
     }
   }
   return Ok();
@@ -309,7 +331,7 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
       QUORATE_TRY(archive::ArchiveFiles::Open(place, services.deps.files));
   auto [contents, archived] =
       QUORATE_TRY(FindSource(services.deps.node, files, source.name, until));
-  QUORATE_TRY(AuthorizeArchived(services.deps.node, context, name, archived));
+  QUORATE_TRY(AuthorizeArchived(services.deps.node, context, name, archived, until));
   std::map<std::string, Lsn> hooks;
   if (TakesWaitingEvents(services.deps.node, archived, until, name)) {
     hooks = archive::ArchivedHooks(contents).PositionsIn(archived);

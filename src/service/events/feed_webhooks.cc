@@ -38,10 +38,14 @@ Status WriteFeedDelivery(txn::TransactionManager& meta, const std::string& name,
   }));
 }
 
-// A webhook without an owner was added through the socket, or before the first user.
+// The owner may have added it with a token for no more than its scope. A webhook without an owner was added through
+// the socket, or before the first user.
 RequestContext ReaderOfWebhook(const access::Webhook& webhook) {
   const std::optional<std::string> owner = access::FindPresentOwner(webhook.owner);
-  return {.caller = {.user = owner.value_or(""), .unrestricted = !owner, .on_socket = !owner}};
+  return {.caller = {.user = owner.value_or(""),
+                     .scope = owner ? webhook.scope : std::string(access::kEverything),
+                     .unrestricted = !owner,
+                     .on_socket = !owner}};
 }
 
 }  // namespace

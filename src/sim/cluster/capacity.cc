@@ -234,7 +234,13 @@ class CapacityRun::Player {
     run_.Tell(fmt::format("{} nodes are full", CountFull()));
   }
 
-  void AddEqualNode() { AddNode(kRoomBytes); }
+  // Relief may need all but one repository and a margin of 1 MiB there. The full nodes have also taken a part of their
+  // reserve, which depends on when they have measured, so the new one gets that much more.
+  void AddEqualNode() {
+    SimulatedNode& full = *place_.nodes().front();
+    AddNode(kRoomBytes + kReserveBytes -
+            std::min(kReserveBytes, full.space().MeasureFree(full.data())));
+  }
   void Enlarge() {
     for (const auto& node : place_.nodes()) {
       node->space().Resize(node->space().size() + kRoomBytes);

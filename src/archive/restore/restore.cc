@@ -26,9 +26,11 @@
 #include "archive/restore/replay.h"
 #include "archive/storage/bucket.h"
 #include "base/codes.h"
+#include "cluster/common/versions.h"
 #include "cluster/partition/partition.h"
 #include "cluster/scrubbing/replica_checks.h"
 #include "git/object/lfs_pointer.h"
+#include "git/rules/push_rules.h"
 #include "objects/accepted_pack.h"
 #include "txn/blocking.h"
 #include "txn/lfs_records.h"
@@ -588,6 +590,21 @@ class Restorer {
     return now;
   }
 
+  // The archive of another cluster may have a rule that older nodes of this one would ignore.
+  Status CheckNodesKnowRules(const txn::CommittedChange& change) const {
+    const auto verifies = [](const txn::CommittedChange::ConfigMove& move) {
+      return move.name == git::kSignedRule &&
+             std::ranges::contains(move.after, git::kVerifiedLevel);
+    };
+    if (node_.version().in_use() >= cluster::kVersionOfSigners ||
+        std::ranges::none_of(change.configs, verifies)) {
+      return Ok();
+    }
+    return Error(Code::kConflict,
+                 "the repository verifies signatures, which needs a newer cluster version: upgrade "
+                 "all nodes, and run `quorate cluster finalize`");
+  }
+
   Status Commit(const SegmentName& name, Prepared& prepared) {
     for (std::size_t i = 0; i < prepared.segment.changes.size(); ++i) {
       if (const Side side = SideOf(prepared.segment, i); side != Side::kWithin) {
@@ -597,6 +614,7 @@ class Restorer {
         return side == Side::kLater ? Ok() : FailAsUnplaced(prepared.segment, i);
       }
       txn::CommittedChange& change = prepared.segment.changes[i];
+      QUORATE_TRY(CheckNodesKnowRules(change));
       NoteTime(change.time_unix_micros);
       change.time_unix_micros = TimeToKeep(change);
       // A segment of format 1 has no moves for values whose objects were removed.

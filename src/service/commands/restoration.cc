@@ -321,6 +321,10 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
     place.target = source.target;
     place.key_file = source.key_file;
   }
+  if (place.target.empty() && !Authorize(table, context, Action::kRestore)) {
+    return Error(Code::kPermissionDenied,
+                 "this server writes no archive, and only its administrators may name another one");
+  }
   if (place.target.empty()) {
     return FieldError(
         "archive",

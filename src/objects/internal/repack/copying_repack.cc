@@ -44,7 +44,8 @@ std::vector<RepackNode> NodesOf(const RepackEntries& entries) {
   std::vector<RepackNode> nodes(entries.forms.size());
   for (Item item = 0; item < nodes.size(); ++item) {
     nodes[item] = {.type = entries.items.TypeOf(item),
-                   .has_whole = entries.also_whole.contains(item)};
+                   .has_whole = entries.also_whole.contains(item),
+                   .bytes = entries.forms[item]->stream.size()};
     if (const std::optional<git::ObjectId>& base = entries.forms[item]->base) {
       nodes[item].base = entries.items.Find(*base).value();
     }

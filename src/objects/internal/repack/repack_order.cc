@@ -61,6 +61,31 @@ std::vector<std::uint32_t> MeasureLoads(const std::vector<RepackNode>& nodes,
   return loads;
 }
 
+// A node after all cuts below it.
+struct ChainLink {
+  Item base = kNoBase;
+  std::uint32_t depth = 0;
+  std::uint64_t bytes = 0;  // The sum of the deltas from the start of the chain.
+};
+
+// Returns the node below `top` on which the next delta begins a shorter chain. That delta repeats the bytes of all that
+// it skips, so the choice has the fewest skipped bytes for each level that it gains. If every cut returned to the start,
+// the versions of a growing file would take quadratic space.
+Item ChooseBaseOfCut(const std::vector<ChainLink>& links, Item top, std::uint32_t depth_max) {
+  constexpr double kBiasToStart = 1.25;  // Deltas of about equal size are no reason to gain less.
+  Item best = kNoBase;
+  double best_cost = 0;
+  for (Item at = top; at != kNoBase; at = links[at].base) {
+    const double cost = static_cast<double>(links[top].bytes - links[at].bytes) /
+                        (kRepackDepthMax - links[at].depth + 1);
+    if (links[at].depth <= depth_max && (best == kNoBase || cost <= kBiasToStart * best_cost)) {
+      best_cost = best == kNoBase ? cost : std::min(best_cost, cost);
+      best = at;
+    }
+  }
+  return best;
+}
+
 }  // namespace
 
 std::deque<PackPlan::Step> OrderRepack(std::vector<RepackNode> nodes) {
@@ -68,8 +93,7 @@ std::deque<PackPlan::Step> OrderRepack(std::vector<RepackNode> nodes) {
   const std::vector<bool> is_cut = CutCycles(nodes);
   const std::vector<Item> order = ListBasesFirst(nodes);
   const std::vector<std::uint32_t> loads = MeasureLoads(nodes, order);
-  std::vector<std::uint32_t> depths(nodes.size());
-  std::vector<Item> roots(nodes.size());
+  std::vector<ChainLink> links(nodes.size());
   std::deque<PackPlan::Step> steps;
   for (const Item item : order) {
     const RepackNode& node = nodes[item];
@@ -77,12 +101,18 @@ std::deque<PackPlan::Step> OrderRepack(std::vector<RepackNode> nodes) {
         .item = item, .base = node.base, .way = is_cut[item] ? Way::kWhole : Way::kCopy};
     // One cut where an object is whole anyway saves several further up.
     const std::uint32_t load = node.has_whole ? loads[item] : 0;
-    if (node.base != kNoBase && depths[node.base] + 1 + load > kRepackDepthMax) {
+    if (node.base != kNoBase && links[node.base].depth + 1 + load > kRepackDepthMax) {
       step.way = load < kRepackDepthMax ? Way::kOnVersion : Way::kWhole;
-      step.base = step.way == Way::kOnVersion ? roots[node.base] : kNoBase;
+      step.base = step.way == Way::kOnVersion
+                      ? ChooseBaseOfCut(links, node.base,
+                                        std::min(kRepackDepthMax / 2, kRepackDepthMax - 1 - load))
+                      : kNoBase;
     }
-    depths[item] = step.base == kNoBase ? 0 : depths[step.base] + 1;
-    roots[item] = step.base == kNoBase ? item : roots[step.base];
+    if (step.base != kNoBase) {
+      links[item] = {.base = step.base,
+                     .depth = links[step.base].depth + 1,
+                     .bytes = links[node.base].bytes + node.bytes};
+    }
     steps.push_back(step);
   }
   return steps;

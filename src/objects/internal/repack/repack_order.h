@@ -17,12 +17,13 @@ inline constexpr std::uint32_t kRepackDepthMax = 50;  // Git has the same limit 
 struct RepackNode {
   git::ObjectType type = git::ObjectType::kBlob;
   Item base = BitmapIndex::kWhole;  // The base of the node's delta, or kWhole.
-  bool has_whole = false;  // A whole form exists too, so giving up the delta costs no compression.
+  bool has_whole = false;   // A whole form exists too, so giving up the delta costs no compression.
+  std::uint64_t bytes = 0;  // The size of the delta.
 };
 
 // Returns one step for each node. A base precedes its deltas, and no chain has more than kRepackDepthMax deltas.
 // Commits come first, then trees, blobs and tags, as in PackLayout. kCopy keeps the node's base. The two other ways cut a
-// chain: kOnVersion names the whole object at its beginning.
+// chain: kOnVersion names an object in its first half.
 std::deque<PackPlan::Step> OrderRepack(std::vector<RepackNode> nodes);
 
 }  // namespace quorate::objects::internal

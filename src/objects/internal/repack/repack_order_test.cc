@@ -40,6 +40,27 @@ TEST(RepackOrderTest, CutsOnlyWhatItMustAndWhereThatIsFree) {
   EXPECT_EQ(CutsIn(nodes), std::vector<Item>{30});
 }
 
+TEST(RepackOrderTest, TheCutsOfAGrowingFileRepeatItsBytesOnlyOnce) {
+  constexpr std::uint64_t kAdded = 100;
+  for (const Item joined_at_once : {7U, 800U}) {
+    std::vector<RepackNode> nodes(1);
+    while (nodes.size() < 800) {
+      for (Item i = 0; i < joined_at_once; ++i) {
+        nodes.push_back({.base = static_cast<Item>(nodes.size() - 1), .bytes = kAdded});
+      }
+      for (const PackPlan::Step& step : OrderRepack(nodes)) {
+        nodes[step.item].base = step.base;
+        nodes[step.item].bytes = step.item == 0 ? 0 : (step.item - step.base) * kAdded;
+      }
+    }
+    std::uint64_t bytes = 0;
+    for (const RepackNode& node : nodes) {
+      bytes += node.bytes;
+    }
+    EXPECT_LE(bytes, nodes.size() * kAdded * 9 / 4) << joined_at_once;
+  }
+}
+
 TEST(RepackOrderTest, AnyBasesBecomeShortChainsInOrder) {
   for (unsigned seed = 0; seed < 300; ++seed) {
     std::mt19937 random(seed);
@@ -48,6 +69,7 @@ TEST(RepackOrderTest, AnyBasesBecomeShortChainsInOrder) {
       node.base =
           random() % (seed + 1) == 0 ? static_cast<Item>(random() % nodes.size()) : node.base;
       node.has_whole = random() % 30 == 0;
+      node.bytes = random() % 20 == 0 ? 5000 : 100;
     }
     std::map<Item, std::uint32_t> depths;
     for (const PackPlan::Step& step : OrderRepack(nodes)) {

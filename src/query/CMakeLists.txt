@@ -63,6 +63,7 @@ quorate_module(query
     write/merge.h
     write/new_objects.h
     write/plain_diff.h
+    write/plain_mail.h
     write/tree_editor.h
   SOURCES
     browse/author_filter.cc
@@ -118,6 +119,7 @@ quorate_module(query
     write/merge.cc
     write/new_objects.cc
     write/plain_diff.cc
+    write/plain_mail.cc
     write/tree_editor.cc
   TESTS
     browse/blame_test.cc
@@ -147,6 +149,7 @@ quorate_module(query
     write/file_actions_test.cc
     write/merge_test.cc
     write/plain_diff_test.cc
+    write/plain_mail_test.cc
   TEST_DEPS query_testing
   DEPS base env git objects
   EXTERNAL absl::flat_hash_map absl::flat_hash_set absl::inlined_vector

@@ -18,6 +18,7 @@
 #include "query/write/added_files.h"
 #include "query/write/conflict_resolver.h"
 #include "query/write/merge.h"
+#include "query/write/plain_mail.h"
 #include "service/authorize.h"
 #include "service/push/default_branch.h"
 #include "service/read/visible_commit.h"
@@ -248,6 +249,13 @@ Result<git::ObjectId> BranchChanges::Patch(const BranchBase& base, const BranchP
     const git::ObjectId tree =
         QUORATE_TRY(AboutField("patch", ApplyDiff(*base.draft, parent, patch.text, may_use)));
     return WriteWithWords(base.repo, tree, {parent}, patch.words);
+  }
+  const query::MailScratch scratch{.files = worker_.services().deps.files,
+                                   .folder = QUORATE_TRY(base.draft->objects().Scratch())};
+  if (const std::optional<git::ObjectId> last = QUORATE_TRY(AboutField(
+          "patch",
+          query::ApplyPlainMails(base.repo, scratch, parent, patch.text, patch.words.committer)))) {
+    return *last;
   }
   DraftFile mailbox(*base.draft);
   QUORATE_TRY(mailbox.Append(patch.text));

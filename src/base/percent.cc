@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/bytes.h"
@@ -28,15 +29,22 @@ bool AppendUnescaped(std::string& decoded, std::string_view text, std::string_vi
   return is_valid;
 }
 
+bool IsUnreserved(char c) {
+  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
+         c == '.' || c == '_' || c == '~';
+}
+
 }  // namespace
 
+bool IsPercentPlain(std::string_view text, std::string_view kept) {
+  return std::ranges::all_of(text, [kept](char c) { return IsUnreserved(c) || kept.contains(c); });
+}
+
 std::string PercentEncode(std::string_view text, std::string_view kept) {
-  constexpr std::string_view kUnreserved = "-._~";
   std::string escaped;
+  escaped.reserve(text.size());
   for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       kUnreserved.contains(c) || kept.contains(c);
-    if (plain) {
+    if (IsUnreserved(c) || kept.contains(c)) {
       escaped.push_back(c);
     } else {
       escaped += fmt::format("%{:02X}", static_cast<unsigned char>(c));

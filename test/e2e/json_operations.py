@@ -83,7 +83,9 @@ def edited(lines: list[str]) -> list[str]:
 
 def import_commit(number: int, parents: list[int], files: dict[str, tuple[str, list[str]]]) -> bytes:
     time = 1_700_000_000 + 100 * number
-    message = f'Change "{number}"\n' + chance.choice(["", "\nWith a body.\n"])
+    message = f'Change "{number}"\n' + chance.choice(
+        ["", "\nWith a body.\n", "\n\n# Spaced  \n\n\n\tout\n\n", "\nFrom: Eve <eve@example.org>\n\nText\n"]
+    )
     text = (
         f"commit refs/heads/c{number}\nmark :{number}\nauthor {chance.choice(AUTHORS)} {time - 7} +0130\ncommitter C <c@example.org> {time} +0000\n"
     )
@@ -240,8 +242,8 @@ def compare_diff(onto: str, before: str, after: str) -> None:
         same((status, answer.get("commit")), (200, git("commit-tree", "-p", onto, "-m", "Apply", git("write-tree"))), onto, diff, answer)
 
 
-def compare_mailbox(onto: str, last: str) -> None:
-    mails = output("format-patch", "--stdout", "-2", last)
+def compare_mailbox(onto: str, last: str, count: int) -> None:
+    mails = output("format-patch", "--stdout", f"-{count}", last)
     if not mails:
         return
     status, answer = call("patches", begin_at(onto) | {"patch": mails.decode()})
@@ -272,6 +274,8 @@ def compare_link(commit: str) -> None:
 
 def compare_tree(commit: str) -> None:
     entries = get_all("tree", "entries", rev=commit, recursive="true", limit=chance.randint(1, 12))[1]
+    detailed = get_all("tree", "entries", rev=commit, recursive="true", details="true")[1]
+    same(entries, [{key: one[key] for key in ("name", "path", "path_escaped", "type", "mode", "id", "size")} for one in detailed], commit)
     expected = records("ls-tree", "-r", "-t", "-z", commit)
     same([f"{one['mode']} {one['id']}\t{one['path']}" for one in entries], [f"{line[:6]} {line[12:]}" for line in expected], commit)
 
@@ -314,8 +318,9 @@ def main() -> None:
         compare_replay(chance.choice([one, other]), other, "revert")
         compare_diff(chance.choice([one, parent]), parent, other)
         compare_diff(one, one, other)
+        compare_mailbox(parent, other, 1)
         if number % 3 == 0:
-            compare_mailbox(chance.choice([one, run("rev-parse", "--verify", f"{other}~2").stdout.decode().strip() or one]), other)
+            compare_mailbox(chance.choice([one, run("rev-parse", "--verify", f"{other}~2").stdout.decode().strip() or one]), other, 2)
             compare_tag(f"v{number}", one)
             compare_link(one)
         compare_tree(one)

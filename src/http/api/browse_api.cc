@@ -324,6 +324,46 @@ Status ShowRefs(Browser& browser) {
   return Ok();
 }
 
+namespace {
+
+// A page of a tree also ends when its paths are long.
+Status ListEntries(Browser& browser, const query::Entry& folder, const Cursor& start,
+                   std::uint64_t limit, const query::Visit<query::Entry>& visit, Json& next) {
+  const bool is_recursive = QUORATE_TRY(browser.Flag("recursive"));
+  std::size_t count = 0;
+  std::size_t path_bytes = 0;
+  bool has_more = false;
+  const auto take = [&](const query::Entry& entry) -> Status {
+    has_more = count == limit || (is_recursive && path_bytes >= kBrowsedBytesMax);
+    if (has_more) {
+      return query::Enough();
+    }
+    count += 1;
+    path_bytes += entry.path.size();
+    return visit(entry);
+  };
+  const auto read_page = is_recursive ? query::PageTree : query::PageFolder;
+  QUORATE_TRY(query::UntilEnough(read_page(browser.repo(), folder, RangeOf(start, limit), take)));
+  next = NextJson(start, count, has_more);
+  return Ok();
+}
+
+Status ShowBareEntries(Browser& browser, const query::Entry& folder, const Cursor& start,
+                       std::uint64_t limit) {
+  std::string entries = R"(,"entries":[)";
+  const auto append = [&](const query::Entry& entry) {
+    entries += entries.ends_with('[') ? "" : ",";
+    return AppendEntryJson(browser, entry, entries);
+  };
+  Json page = PageAt(start, folder.path);
+  page["commits"] = Json::object();
+  QUORATE_TRY(ListEntries(browser, folder, start, limit, append, page["next"]));
+  browser.Answer(std::move(page), std::move(entries += ']'));
+  return Ok();
+}
+
+}  // namespace
+
 Status ShowTree(Browser& browser) {
   query::Repo& repo = browser.repo();
   const std::uint64_t limit = QUORATE_TRY(LimitOf(browser, 1000, 10'000));
@@ -331,26 +371,21 @@ Status ShowTree(Browser& browser) {
   const query::Entry folder = QUORATE_TRY(EntryAt(browser, start.commit));
   QUORATE_TRY(folder.is_folder() ? Ok() : WrongType(folder, "folder"));
   const bool with_details = QUORATE_TRY(browser.Flag("details"));
-  const bool is_recursive = QUORATE_TRY(browser.Flag("recursive"));
   const bool with_last_commits = QUORATE_TRY(browser.Flag("last_commits"));
-  if (is_recursive && with_last_commits) {
+  if (with_last_commits && QUORATE_TRY(browser.Flag("recursive"))) {
     return FieldError("last_commits", R"("last_commits" excludes "recursive")");
   }
+  if (!with_details && !with_last_commits) {
+    return ShowBareEntries(browser, folder, start, limit);
+  }
   Json list = Json::array();
-  std::size_t path_bytes = 0;
-  bool has_more = false;
+  Json next;
   const auto add_entry = [&](const query::Entry& entry) -> Status {
-    has_more = list.size() == limit || (is_recursive && path_bytes >= kBrowsedBytesMax);
-    if (has_more) {
-      return query::Enough();
-    }
-    path_bytes += entry.path.size();
     Json& item = list.emplace_back(QUORATE_TRY(EntryJson(repo, entry)));
     QUORATE_TRY(with_details ? AddEntryDetails(repo, start.commit, entry, item) : Ok());
     return ChargeJson(browser, item);
   };
-  const auto read_page = is_recursive ? query::PageTree : query::PageFolder;
-  QUORATE_TRY(query::UntilEnough(read_page(repo, folder, RangeOf(start, limit), add_entry)));
+  QUORATE_TRY(ListEntries(browser, folder, start, limit, add_entry, next));
 
   nlohmann::json commits = nlohmann::json::object();  // Finds a member quickly.
   if (with_last_commits && !list.empty()) {
@@ -363,10 +398,9 @@ Status ShowTree(Browser& browser) {
         query::PageLastCommits(repo, start.commit, folder, {{start.offset}, limit}, add_commit)));
   }
   Json page = PageAt(start, folder.path);
-  const std::size_t count = list.size();
   page["entries"] = std::move(list);
   page["commits"] = OrderedCommits(commits);
-  page["next"] = NextJson(start, count, has_more);
+  page["next"] = std::move(next);
   browser.Answer(std::move(page));
   return Ok();
 }

@@ -1,11 +1,13 @@
 #include "http/api/browse_json.h"
 
+#include <fmt/compile.h>
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <cstddef>
 #include <vector>
 
+#include "base/percent.h"
 #include "git/object/lfs_pointer.h"
 #include "http/api/named_entry.h"
 #include "query/browse/entry_targets.h"
@@ -78,6 +80,27 @@ Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry) {
   item["id"] = entry.id.ToHex();
   item["size"] = entry.is_blob() ? Json(QUORATE_TRY(repo.ReadInfo(entry.id)).size) : Json();
   return item;
+}
+
+// Most paths need no escapes of either kind, and then no object is built.
+Status AppendEntryJson(Browser& browser, const query::Entry& entry, std::string& text) {
+  constexpr std::size_t kCopies = 3;  // The text grows, and is copied into the answer.
+  const std::size_t before = text.size();
+  if (!entry.is_blob() || !IsPercentPlain(entry.path, "/")) {
+    text += QUORATE_TRY(EntryJson(browser.repo(), entry))
+                .dump(-1, ' ', false, Json::error_handler_t::replace);
+  } else {
+    const std::uint64_t size = QUORATE_TRY(browser.repo().ReadInfo(entry.id)).size;
+    fmt::memory_buffer item;
+    fmt::format_to(
+        fmt::appender(item),
+        FMT_COMPILE(
+            R"({{"name":"{}","path":"{}","path_escaped":"{}","type":"{}","mode":"{}","id":"{}","size":{}}})"),
+        entry.name(), entry.path, entry.path, TypeOf(entry), ModeText(entry.mode), entry.id.ToHex(),
+        size);
+    text.append(item.data(), item.size());
+  }
+  return browser.ChargeAnswer(kCopies * (text.size() - before));
 }
 
 Status AddEntryDetails(query::Repo& repo, const git::ObjectId& commit, const query::Entry& entry,

@@ -21,6 +21,8 @@ Json PageAt(const Cursor& start, std::string_view path);
 std::string ModeText(std::uint32_t mode);
 
 Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry);
+// Appends the text of EntryJson(), and charges for it.
+Status AppendEntryJson(Browser& browser, const query::Entry& entry, std::string& text);
 // Adds what a symbolic link, a submodule or an LFS pointer stands for.
 Status AddEntryDetails(query::Repo& repo, const git::ObjectId& commit, const query::Entry& entry,
                        Json& item);

@@ -150,9 +150,12 @@ Result<Browser::Served> Browser::Serve(const Request& request, Exchange& exchang
   Browser browser(request, exchange, worker, snapshot, reader->repo(), may_name);
   QUORATE_TRY(query::UntilEnough(handler(browser)));
   const std::string head = QUORATE_TRY(reader->repo().host().HeadTarget());
-  return Served{
-      browser.json_ ? JsonText(WithRepositoryFacts(*std::move(browser.json_), request, head)) : "",
-      std::move(browser.answer_charge_)};
+  std::string text;
+  if (browser.json_) {
+    text = JsonText(WithRepositoryFacts(*std::move(browser.json_), request, head));
+    text.insert(text.rfind('}'), browser.members_);
+  }
+  return Served{std::move(text), std::move(browser.answer_charge_)};
 }
 
 Result<std::string> Browser::Parameter(std::string_view key, std::string_view fallback) const {

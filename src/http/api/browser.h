@@ -60,6 +60,11 @@ class Browser {
 
   // A handler either answers with JSON, or writes to the exchange (download/download.h).
   void Answer(Json json) { json_ = std::move(json); }
+  // `members` are further members as text, each after a comma. A long list costs far less so.
+  void Answer(Json json, std::string members) {
+    json_ = std::move(json);
+    members_ = std::move(members);
+  }
 
  private:
   Browser(const Request& request, Exchange& exchange, service::Worker& worker,
@@ -88,6 +93,7 @@ class Browser {
   const service::MayName may_name_;
   query::GrowingCharge answer_charge_;
   std::optional<Json> json_;
+  std::string members_;
 };
 
 // Adds the member `key`, and `key_escaped` with the same bytes for a query. JSON cannot hold bytes that are not UTF-8.

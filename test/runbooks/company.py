@@ -99,6 +99,8 @@ class Company:
             "group create developers",
             "grant set developers write team/",
             "repo protect team/ main",
+            "repo config set empty pushRule.signed verified",
+            "repo config set empty pushRule.signers ann",
             "repo config set team/tool pushRule.forbiddenFile '[.]pem$'",
             f"repo config set team/tool transfer.hideRefs {HIDDEN.rstrip('/')}",
             "repo consumer create team/art indexer",

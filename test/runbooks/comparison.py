@@ -25,6 +25,7 @@ SETTINGS = {
     "/quotas": ("quotas", ["scope", "total_bytes"]),
     "/webhooks": ("webhooks", ["name", "url", "scope", "feed"]),
     "/mirrors": ("mirrors", ["repository", "name", "url", "every_seconds"]),
+    "/repositories/empty/config": ("config", None),
     "/repositories/team/tool/config": ("config", None),
     "/repositories/team/art/consumers": ("consumers", ["name"]),
     "/repositories/team/art.git/lfs/locks": ("locks", None),

@@ -573,6 +573,25 @@ TEST_F(RisingVersionTest, ThePositionOfAnIdleRepositoryGetsItsWaitingEvents) {
   EXPECT_TRUE(Eventually([&] { return find_position().value().hooks.size() == 1; }));
 }
 
+TEST_F(RestoreTest, AClusterWithOlderNodesRefusesARuleThatTheyWouldIgnore) {
+  Commit(*repository_, [this](txn::Transaction& transaction) {
+    return transaction.StageConfig(repository_->id(), "pushrule.signed", std::nullopt,
+                                   {"verified"});
+  });
+  ArchiveAll();
+  const ArchivedRepository archived = ReadContents(files_, {}).value().repositories.at(0);
+  EXPECT_TRUE(
+      RestoreRepository(files_, archived, {}, *world_.node, *world_.Create("copy").value()).end);
+
+  cluster::World older(world_.options.data_directory + "-older", cluster::LogMode::kRaft);
+  older.options.version = cluster::kVersionOfSigners - 1;
+  ASSERT_TRUE(older.Open());
+  const Status end =
+      RestoreRepository(files_, archived, {}, *older.node, *older.Create("copy").value()).end;
+  ASSERT_FALSE(end);
+  EXPECT_THAT(end.error().message(), ::testing::HasSubstr("cluster finalize"));
+}
+
 TEST_F(RestoreTest, ALaterRuleIsListedAgainByAResumedRestore) {
   Push(*repository_, "first");
   ArchiveAll();

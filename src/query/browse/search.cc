@@ -64,6 +64,9 @@ class FileSearch {
         declared_(declared),
         options_(options),
         finders_(std::move(finders)),
+        ascii_(options.is_pattern             ? TextFinder::ForPartsOfPattern(options.wanted)
+               : IsPlainAscii(options.wanted) ? std::optional(finders_.front())
+                                              : std::nullopt),
         visit_(visit) {}
 
   Result<SearchEnd> Run(const Entry& within) {
@@ -133,16 +136,15 @@ class FileSearch {
     constexpr std::size_t kStrippedBytesMax =
         16 << 10;  // A look at the attributes costs less than more.
     const bool has_nul = content.contains('\0');
-    if (options_.is_pattern || !IsPlainAscii(options_.wanted) ||
-        (has_nul && content.size() > kStrippedBytesMax)) {
+    if (!ascii_ || (has_nul && content.size() > kStrippedBytesMax)) {
       return true;
     }
     if (!has_nul) {
-      return finders_.front().FindIn(content).has_value();
+      return ascii_->FindIn(content).has_value();
     }
     std::string bytes(content);
     std::erase(bytes, '\0');
-    return finders_.front().FindIn(bytes).has_value();
+    return ascii_->FindIn(bytes).has_value();
   }
 
   Status SearchDecoded(std::string_view content, FoundFile& found) {
@@ -216,6 +218,7 @@ class FileSearch {
   DeclaredEncodings& declared_;
   const SearchOptions& options_;
   const std::vector<TextFinder> finders_;
+  const std::optional<TextFinder> ascii_;  // Finds bytes in ASCII without which no file matches.
   const Visit<FoundFile>& visit_;
   std::uint64_t entries_ = 0;
   std::uint64_t read_bytes_ = 0;

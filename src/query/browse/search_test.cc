@@ -43,6 +43,18 @@ TEST(FileSearchTest, FindsLiteralTextInEachEncoding) {
   EXPECT_EQ(Searched(test, {.wanted = "Ä.", .match_case = true}), "a 1 5:[Ä.];");
 }
 
+TEST(FileSearchTest, FindsAPatternInEachEncoding) {
+  TestRepo test(CommitOfFiles(
+      {{"a", "\xE4 One1"}, {"b", std::string("\xFF\xFE\xE4\0t\0w\0o\0", 10)}, {"c", "\xE4 six"}}));
+  const auto find = [&test](const char* pattern) {
+    return Searched(test, {.wanted = pattern, .is_pattern = true});
+  };
+  EXPECT_EQ(find("one[0-9]|two$"), "a 1 1:ä [One1];b 1 1:ä[two];");
+  EXPECT_EQ(find("two|^. s"), "b 1 1:ä[two];c 1 1:[ä s]ix;");
+  EXPECT_EQ(find("two|^.{5}$"), "b 1 1:ä[two];c 1 1:[ä six];");
+  EXPECT_EQ(find("ät"), "b 1 1:[ät]wo;");
+}
+
 TEST(FileSearchTest, FollowsTheDeclaredEncoding) {
   TestRepo test(CommitOfFiles({{".gitattributes", "* encoding=KOI8-R"},
                                {"a", "\xE4\xC1"},

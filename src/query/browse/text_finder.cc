@@ -1,11 +1,14 @@
 #include "query/browse/text_finder.h"
 
+#include <absl/strings/str_join.h>
+#include <re2/filtered_re2.h>
 #include <re2/re2.h>
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "query/files/decoding.h"
 
@@ -71,6 +74,32 @@ Result<TextFinder> TextFinder::ForPattern(std::string_view pattern, bool match_c
                  "the pattern is malformed: " + (plain.ok() ? *compiled : plain).error());
   }
   return TextFinder(std::move(compiled));
+}
+
+std::optional<TextFinder> TextFinder::ForPartsOfPattern(std::string_view pattern) {
+  // An escape can name a letter whose lower case is in ASCII, such as the sign of Kelvin.
+  if (!IsPlainAscii(pattern) || pattern.contains("\\x")) {
+    return std::nullopt;
+  }
+  RE2::Options options(RE2::Quiet);
+  re2::FilteredRE2 filter(/*min_atom_len=*/2);
+  int id = 0;
+  if (filter.Add(std::string(pattern), options, &id) != RE2::NoError) {
+    return std::nullopt;
+  }
+  std::vector<std::string> parts;
+  filter.Compile(&parts);
+  std::vector<int> without_parts;
+  filter.AllPotentials({}, &without_parts);
+  if (!without_parts.empty() || !std::ranges::all_of(parts, IsPlainAscii)) {
+    return std::nullopt;
+  }
+  const auto quote = [](std::string* out, const std::string& part) {
+    *out += RE2::QuoteMeta(part);
+  };
+  options.set_case_sensitive(false);
+  auto any = std::make_shared<const RE2>(absl::StrJoin(parts, "|", quote), options);
+  return any->ok() ? std::optional(TextFinder(std::move(any))) : std::nullopt;
 }
 
 std::size_t TextFinder::StepsPerByte() const {

@@ -23,6 +23,10 @@ class TextFinder {
   // pattern is malformed or too complex.
   static Result<TextFinder> ForPattern(std::string_view pattern, bool match_case);
 
+  // Returns a finder for texts in ASCII, of which each match of the pattern contains one in some letter case. Returns
+  // nullopt if there are no such texts. REQUIRES: ForPattern() accepts the pattern.
+  static std::optional<TextFinder> ForPartsOfPattern(std::string_view pattern);
+
   // An upper bound of the steps that a pattern needs for one byte of text.
   std::size_t StepsPerByte() const;
 

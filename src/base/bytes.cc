@@ -65,12 +65,12 @@ std::uint32_t ReadBigEndian32(std::string_view bytes) {
 }
 
 std::string HexEncode(std::string_view bytes) {
-  std::string hex;
-  hex.reserve(bytes.size() * 2);
+  std::string hex(bytes.size() * 2, '0');
+  char* digit = hex.data();
   for (const char c : bytes) {
     const auto byte = static_cast<unsigned char>(c);
-    hex.push_back(kHexDigits[byte >> 4]);
-    hex.push_back(kHexDigits[byte & 15]);
+    *digit++ = kHexDigits[byte >> 4];
+    *digit++ = kHexDigits[byte & 15];
   }
   return hex;
 }
@@ -79,15 +79,14 @@ std::optional<std::string> HexDecode(std::string_view hex) {
   if (hex.size() % 2 != 0) {
     return std::nullopt;
   }
-  std::string bytes;
-  bytes.reserve(hex.size() / 2);
+  std::string bytes(hex.size() / 2, '\0');
   for (std::size_t i = 0; i < hex.size(); i += 2) {
     const int high = HexValue(hex[i]);
     const int low = HexValue(hex[i + 1]);
     if (high < 0 || low < 0) {
       return std::nullopt;
     }
-    bytes.push_back(static_cast<char>(high * 16 + low));
+    bytes[i / 2] = static_cast<char>(high * 16 + low);
   }
   return bytes;
 }

@@ -5,8 +5,11 @@
 
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/inlined_vector.h>
+#include <absl/hash/hash.h>
 
+#include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <deque>
 #include <functional>
 #include <optional>
@@ -66,9 +69,18 @@ class CommitTable {
  private:
   CommitNode* Intern(const ObjectId& id);
 
+  // An id is a hash already, so a part of it is enough.
+  struct HashOfRawId {
+    std::size_t operator()(std::string_view raw) const {
+      std::uint64_t part = 0;
+      std::memcpy(&part, raw.data(), sizeof part);
+      return absl::Hash<std::uint64_t>()(part);
+    }
+  };
+
   ReadLinks read_;
   std::deque<CommitNode> nodes_;
-  absl::flat_hash_map<std::string_view, CommitNode*> by_id_;
+  absl::flat_hash_map<std::string_view, CommitNode*, HashOfRawId> by_id_;
 };
 
 // Commits with the same date keep their order, as in Git.

@@ -1,11 +1,22 @@
 #include "git/pack/name_table.h"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 
 #include "base/bytes.h"
 
 namespace quorate::git {
+namespace {
+
+// Returns the first eight bytes of a name as a number. They nearly always decide a comparison.
+std::uint64_t LeadOfName(const char* name) {
+  std::uint64_t lead = 0;
+  std::memcpy(&lead, name, sizeof lead);
+  return std::endian::native == std::endian::little ? std::byteswap(lead) : lead;
+}
+
+}  // namespace
 
 std::optional<NameTable> NameTable::Parse(ObjectFormat format, std::string_view fanout,
                                           std::string_view names) {
@@ -27,9 +38,14 @@ std::optional<std::uint32_t> NameTable::Find(const ObjectId& id) const {
   const std::size_t first_byte = static_cast<std::uint8_t>(raw.front());
   std::uint32_t low = first_byte == 0 ? 0 : ReadBigEndian32(fanout_.substr(4 * (first_byte - 1)));
   std::uint32_t high = std::min(count_, ReadBigEndian32(fanout_.substr(4 * first_byte)));
+  const std::uint64_t wanted = LeadOfName(raw.data());
   while (low < high) {
     const std::uint32_t middle = low + (high - low) / 2;
-    const int order = std::memcmp(&names_[middle * raw.size()], raw.data(), raw.size());
+    const char* const name = &names_[middle * raw.size()];
+    const std::uint64_t lead = LeadOfName(name);
+    const int order = lead == wanted  ? std::memcmp(name, raw.data(), raw.size())
+                      : lead < wanted ? -1
+                                      : 1;
     if (order == 0) {
       return middle;
     }

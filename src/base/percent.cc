@@ -1,8 +1,10 @@
 #include "base/percent.h"
 
+#include <fmt/compile.h>
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "base/bytes.h"
@@ -36,19 +38,18 @@ bool IsUnreserved(char c) {
 
 }  // namespace
 
-bool IsPercentPlain(std::string_view text, std::string_view kept) {
-  return std::ranges::all_of(text, [kept](char c) { return IsUnreserved(c) || kept.contains(c); });
-}
-
 std::string PercentEncode(std::string_view text, std::string_view kept) {
+  const auto is_plain = [kept](char c) { return IsUnreserved(c) || kept.contains(c); };
   std::string escaped;
   escaped.reserve(text.size());
-  for (const char c : text) {
-    if (IsUnreserved(c) || kept.contains(c)) {
-      escaped.push_back(c);
-    } else {
-      escaped += fmt::format("%{:02X}", static_cast<unsigned char>(c));
+  while (!text.empty()) {
+    const auto plain =
+        static_cast<std::size_t>(std::ranges::find_if_not(text, is_plain) - text.begin());
+    escaped += text.substr(0, plain);
+    if (plain < text.size()) {
+      escaped += fmt::format(FMT_COMPILE("%{:02X}"), static_cast<unsigned char>(text[plain]));
     }
+    text.remove_prefix(std::min(plain + 1, text.size()));
   }
   return escaped;
 }

@@ -9,8 +9,6 @@ namespace quorate {
 
 // Escapes all bytes but those in `kept` and those that the RFC calls unreserved.
 std::string PercentEncode(std::string_view text, std::string_view kept = "");
-// Returns whether PercentEncode() would escape nothing.
-bool IsPercentPlain(std::string_view text, std::string_view kept = "");
 // Escapes only '%' and the bytes that are not printable ASCII.
 std::string PercentEncodeUnprintable(std::string_view text);
 

@@ -65,7 +65,7 @@ Json PageAt(const Cursor& start, std::string_view path) {
 }
 
 std::string ModeText(std::uint32_t mode) {
-  return fmt::format("{:06o}", query::CanonicalMode(mode));
+  return fmt::format(FMT_COMPILE("{:06o}"), query::CanonicalMode(mode));
 }
 
 Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry) {
@@ -82,22 +82,25 @@ Result<Json> EntryJson(query::Repo& repo, const query::Entry& entry) {
   return item;
 }
 
-// Most paths need no escapes of either kind, and then no object is built.
+// Most paths need no escapes in JSON, and then no object is built.
 Status AppendEntryJson(Browser& browser, const query::Entry& entry, std::string& text) {
   constexpr std::size_t kCopies = 3;  // The text grows, and is copied into the answer.
   const std::size_t before = text.size();
-  if (!entry.is_blob() || !IsPercentPlain(entry.path, "/")) {
+  const auto needs_escape = [](char c) { return c < ' ' || c > '~' || c == '"' || c == '\\'; };
+  if (std::ranges::any_of(entry.path, needs_escape)) {
     text += QUORATE_TRY(EntryJson(browser.repo(), entry))
                 .dump(-1, ' ', false, Json::error_handler_t::replace);
   } else {
-    const std::uint64_t size = QUORATE_TRY(browser.repo().ReadInfo(entry.id)).size;
+    const std::string size =
+        entry.is_blob() ? std::to_string(QUORATE_TRY(browser.repo().ReadInfo(entry.id)).size)
+                        : "null";
     fmt::memory_buffer item;
     fmt::format_to(
         fmt::appender(item),
         FMT_COMPILE(
             R"({{"name":"{}","path":"{}","path_escaped":"{}","type":"{}","mode":"{}","id":"{}","size":{}}})"),
-        entry.name(), entry.path, entry.path, TypeOf(entry), ModeText(entry.mode), entry.id.ToHex(),
-        size);
+        entry.name(), entry.path, PercentEncode(entry.path, "/"), TypeOf(entry),
+        ModeText(entry.mode), entry.id.ToHex(), size);
     text.append(item.data(), item.size());
   }
   return browser.ChargeAnswer(kCopies * (text.size() - before));

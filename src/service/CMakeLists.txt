@@ -42,6 +42,7 @@ quorate_module(service
     download/shared_download.h
     download/zip_writer.h
     events/feed_webhooks.h
+    events/name_history.h
     events/read_events.h
     events/record_change.h
     fetch/fetch_guard.h
@@ -169,6 +170,7 @@ quorate_module(service
     download/shared_download.cc
     download/zip_writer.cc
     events/feed_webhooks.cc
+    events/name_history.cc
     events/read_events.cc
     events/record_change.cc
     fetch/fetch_guard.cc

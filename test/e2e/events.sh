@@ -87,6 +87,13 @@ test_expect_success 'a right on a reused name does not show its former repositor
   same "$(QUORATE_TOKEN=$reader since "$rights" type | grep -c grant)" 0 && quorate repo delete apps/shop && quorate repo create apps/shop &&
   quorate grant set other admin apps/shop && QUORATE_TOKEN=$other since "$rights" name >names && test_must_fail grep staff names'
 
+test_expect_success 'a right on one repository follows it to its former names, also after their reuse' '
+  before=$(end) && quorate repo create x/a && quorate grant set reader read x/a && quorate grant remove reader x/a && quorate repo rename x/a x/b &&
+  quorate repo create x/a --reuse-name && quorate grant set other admin x/b && newcomer=$(quorate user create newcomer | token_in) && quorate grant set newcomer admin x/a &&
+  same "$(QUORATE_TOKEN=$other since "$before" type scope | xargs)" "repository.created x/a grant.created x/a grant.deleted x/a repository.renamed x/b grant.created x/b" &&
+  same "$(quorate events --scope x/b --json | show position)" "$(QUORATE_TOKEN=$other since "$before" position)" &&
+  same "$(QUORATE_TOKEN=$newcomer since "$before" type | xargs)" "repository.created token.created grant.created"'
+
 test_expect_success 'a deletion records the mirrors that go with it' '
   quorate repo create apps/mirrored && quorate mirror add apps/mirrored copy --from "http://127.0.0.1:$receiver_port/copy.git" && before=$(end) &&
   quorate repo delete apps/mirrored && same "$(since "$before" type actor | xargs)" "mirror.deleted ann repository.deleted ann"'
@@ -130,6 +137,6 @@ test_expect_success 'a restored server has the feed, and its readers continue at
   for node in 1 2 3; do kill_node $node || return 1; done &&
   "$QUORATE" restore "$work/archive" --data "$work/restored" && start_node restored "$work/restored" && server_pid=$node_pid && url=$node_url &&
   quorate repo create after && same "$(since "$before" type | xargs)" "feed.restored repository.created" &&
-  same "$(quorate events --json | head -n -2)" "$(cat whole)"'
+  same "$(quorate events --json | head -n -2)" "$(cat whole)" && same "$(QUORATE_TOKEN=$other quorate events --scope x/b --json | grep -c x/a)" 4'
 
 test_done

@@ -42,8 +42,9 @@ bool IsFeedPosition(std::string_view text) {
          text.find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
-std::string_view EraOf(std::string_view position) {
-  return position.substr(0, kEraDigits);
+std::string_view EntryOf(std::string_view position) {
+  constexpr std::size_t kLsnDigits = 16;
+  return position.substr(0, kEraDigits + kLsnDigits);
 }
 
 // The beginnings differ at least once in 4,096 entries.

@@ -37,8 +37,8 @@ inline constexpr std::string_view kHeldEventKeys = "events/held/";
 inline constexpr std::size_t kEventsKept = 100'000;
 
 bool IsFeedPosition(std::string_view text);
-// Returns the first part of a position. It rises with each recovery or restore.
-std::string_view EraOf(std::string_view position);
+// Returns the part of a position that the events of one transaction share. As a position, it precedes them.
+std::string_view EntryOf(std::string_view position);
 // Returns whether `later` is of another era, or many entries ahead.
 bool IsFarBehindInFeed(std::string_view position, std::string_view later);
 // Returns a position that every later event follows, and no event of the snapshot.

@@ -9,6 +9,7 @@
 #include <set>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "archive/contents/positions.h"
 #include "archive/contents/purge_records.h"
@@ -211,6 +212,25 @@ Status AuthorizeSource(const access::AccessTable& table, const RequestContext& c
   return Authorize(table, context, Action::kRestoreWithin, std::string_view(name.begin(), differs));
 }
 
+// Returns the names that the feed knows of a renamed repository, from the oldest on. A restore of the server gives each
+// partition id to another repository, so the name at the moment must be among them.
+Result<std::vector<std::string>> ListNamesInFeed(cluster::Node& node,
+                                                 const archive::ArchivedRepository& archived) {
+  std::vector<std::string> names;
+  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
+  QUORATE_TRY(
+      cluster::ForEachEventAfter(meta, "", [&](std::string_view, const access::Event& event) {
+        if (event.type == "feed.restored" && !std::ranges::contains(names, archived.name)) {
+          names.clear();
+        } else if (event.type == "repository.renamed" && event.partition == archived.partition &&
+                   (names.empty() || names.back() == event.source)) {
+          names.insert(names.end(), {event.source, event.scope});
+        }
+        return true;
+      }));
+  return std::ranges::contains(names, archived.name) ? names : std::vector{archived.name};
+}
+
 // A rename may have moved the repository out of the caller's prefix, before or after the moment. The manifests have it
 // only later, and do not tell the name at an entry.
 Status AuthorizeArchived(cluster::Node& node, const RequestContext& context,
@@ -219,22 +239,16 @@ Status AuthorizeArchived(cluster::Node& node, const RequestContext& context,
   if (Authorize(node.access(), context, Action::kRestore)) {
     return Ok();
   }
-  const bool names_entry = until.lsn != archive::Until().lsn;
-  std::set<std::string> sources = {archived.name};
-  if (names_entry && !archived.identity.first_name.empty()) {
-    sources.insert(archived.identity.first_name);
+  const std::vector<std::string> names = QUORATE_TRY(ListNamesInFeed(node, archived));
+  const PartitionId live =
+      archived.identity.random == 0 ? archived.partition : FindLivePartition(node, archived);
+  std::set<std::string> sources = {archived.name,
+                                   node.catalog().FindName(live).value_or(names.back())};
+  if (until.lsn != archive::Until().lsn) {
+    sources.insert(names.begin(), names.end());
+    sources.insert(archived.identity.first_name.empty() ? archived.name
+                                                        : archived.identity.first_name);
   }
-  std::string last = archived.name;
-  const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(node.meta()));
-  QUORATE_TRY(
-      cluster::ForEachEventAfter(meta, "", [&](std::string_view, const access::Event& event) {
-        if (event.type == "repository.renamed" && event.partition == archived.partition) {
-          last = event.scope;
-          sources.insert(names_entry ? event.source : archived.name);
-        }
-        return true;
-      }));
-  sources.insert(node.catalog().FindName(archived.partition).value_or(last));
   for (const std::string& source : sources) {
     if (!AuthorizeSource(node.access(), context, name, source)) {
       return Error(Code::kPermissionDenied,

@@ -1,6 +1,5 @@
 #include "service/events/read_events.h"
 
-#include <map>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -8,6 +7,7 @@
 #include "base/field_error.h"
 #include "cluster/meta/event_feed.h"
 #include "service/authorize.h"
+#include "service/events/name_history.h"
 
 namespace quorate::service {
 namespace {
@@ -16,23 +16,26 @@ namespace {
 class FeedView {
  public:
   // The events to be judged follow the position `after`.
-  static Result<FeedView> Of(const cluster::Metadata& metadata, const txn::Snapshot& meta,
-                             const RequestContext& reader, std::string after) {
-    return FeedView(metadata, meta, reader, std::move(after),
-                    QUORATE_TRY(cluster::FindEndOfFeed(meta)));
+  FeedView(const cluster::Metadata& metadata, const txn::Snapshot& meta,
+           const RequestContext& reader, std::string after)
+      : metadata_(metadata), meta_(meta), reader_(reader), after_(std::move(after)) {}
+
+  // Returns whether the reader gets the event. A name that it may not see must not select an event.
+  Result<bool> Select(FeedItem& item, const std::string& scope) {
+    return QUORATE_TRY(IsWithin(item, scope)) && QUORATE_TRY(Admit(item)) &&
+           QUORATE_TRY(IsWithin(item, scope));
   }
 
+ private:
   // A scope that is one repository also covers what happened under its former names.
-  bool IsWithin(const FeedItem& item, const std::string& scope) const {
+  Result<bool> IsWithin(const FeedItem& item, const std::string& scope) {
     const access::Event& event = item.event;
     if (scope == access::kEverything || event.kind() == "feed" ||
         access::Covers(scope, event.scope) ||
         (event.type == "repository.renamed" && access::Covers(scope, event.source))) {
       return true;
     }
-    return !access::IsPrefix(scope) && !event.scope.empty() &&
-           (event.partition == PartitionId{} ? metadata_.access.PresentName(event.scope) == scope
-                                             : FindPresentName(item) == scope);
+    return !access::IsPrefix(scope) && QUORATE_TRY(Follow(event.scope, item)) == scope;
   }
 
   // Returns false if the reader may not see the event. Removes names that it may not see.
@@ -48,24 +51,10 @@ class FeedView {
     }
     if (kind == "grant" || kind == "webhook" || kind == "mirror" || kind == "rule") {
       return access::IsPrefix(event.scope) ? May(Action::kShowSettings, event.scope)
-                                           : MayForName(Action::kShowSettings, item);
+                                           : MayForName(Action::kShowSettings, event.scope, item);
     }
     return kind == "feed" || May(Action::kManageUsers, "");
   }
-
- private:
-  struct Naming {
-    std::string position;
-    PartitionId partition;
-  };
-
-  FeedView(const cluster::Metadata& metadata, const txn::Snapshot& meta,
-           const RequestContext& reader, std::string after, std::string_view end)
-      : metadata_(metadata),
-        meta_(meta),
-        reader_(reader),
-        after_(std::move(after)),
-        era_(cluster::EraOf(end)) {}
 
   bool May(Action action, std::string_view scope) const {
     return IsAuthorized(metadata_.access, reader_, action, scope);
@@ -76,37 +65,21 @@ class FeedView {
     return user && user->created_unix_micros <= event.time_unix_micros;
   }
 
-  // Partitions of an earlier era may have had other ids.
-  std::optional<std::string> FindPresentName(const FeedItem& item) const {
-    return item.position.starts_with(era_) ? metadata_.catalog.FindName(item.event.partition)
-                                           : std::nullopt;
+  // The first call reads the rest of the feed, which an administrator's requests usually avoid.
+  Result<std::optional<std::string>> Follow(const std::string& name, const FeedItem& item) {
+    if (!names_) {
+      names_ = QUORATE_TRY(NameHistory::ReadAfter(meta_, after_));
+    }
+    return names_->Follow(name, item.position);
   }
 
-  // Returns whether another repository has got the event's name afterwards. The first call reads the rest of the feed.
-  Result<bool> IsNameReused(const FeedItem& item) {
-    if (!last_namings_) {
-      last_namings_.emplace();
-      QUORATE_TRY(cluster::ForEachEventAfter(
-          meta_, after_, [this](std::string_view position, const access::Event& event) {
-            if (event.type == "repository.created" || event.type == "repository.renamed") {
-              (*last_namings_)[event.scope] = {std::string(position), event.partition};
-            }
-            return true;
-          }));
+  // A right on a prefix covers all that has happened below it. Any other right belongs to one repository.
+  Result<bool> MayForName(Action action, const std::string& name, const FeedItem& item) {
+    if (May(action, access::FolderOf(name))) {
+      return true;
     }
-    const auto last = last_namings_->find(item.event.scope);
-    return last != last_namings_->end() && last->second.position > item.position &&
-           last->second.partition != item.event.partition;
-  }
-
-  // A right on a name alone does not reveal the history of a former repository of that name.
-  Result<bool> MayForName(Action action, const FeedItem& item) {
-    const std::string& name = item.event.scope;
-    if (const std::optional<std::string> present = FindPresentName(item)) {
-      return May(action, *present);
-    }
-    return May(action, access::FolderOf(name)) ||
-           (May(action, name) && !QUORATE_TRY(IsNameReused(item)));
+    const std::optional<std::string> last = QUORATE_TRY(Follow(name, item));
+    return last && May(action, *last);
   }
 
   Result<bool> AdmitForRepository(FeedItem& item) {
@@ -115,19 +88,11 @@ class FeedView {
     const bool is_public = is_renaming || event.type == "repository.created" ||
                            event.type == "repository.changed" || event.type == "repository.deleted";
     if (!is_public) {
-      return MayForName(Action::kConfigure, item);
+      return MayForName(Action::kConfigure, event.scope, item);
     }
-    // The former name leads to the new one, but the reader may have a right only on the former.
     const bool sees_source =
-        !event.source.empty() &&
-        (May(Action::kRead, event.source) ||
-         metadata_.access.LevelOnScope(reader_.caller, event.source) != access::Level::kNone);
-    const bool sees_name =
-        QUORATE_TRY(MayForName(Action::kRead, item)) ||
-        May(Action::kRead, access::FolderOf(event.scope)) ||
-        (metadata_.access.PresentName(event.scope) != event.scope &&
-         metadata_.catalog.Resolve(event.scope) == event.partition &&
-         metadata_.access.LevelOnScope(reader_.caller, event.scope) != access::Level::kNone);
+        !event.source.empty() && QUORATE_TRY(MayForName(Action::kRead, event.source, item));
+    const bool sees_name = QUORATE_TRY(MayForName(Action::kRead, event.scope, item));
     event.source = sees_source ? event.source : "";
     event.scope = sees_name ? event.scope : "";
     return sees_name || (is_renaming && sees_source);
@@ -136,9 +101,8 @@ class FeedView {
   const cluster::Metadata& metadata_;
   const txn::Snapshot& meta_;
   const RequestContext& reader_;
-  std::string after_;
-  std::string era_;
-  std::optional<std::map<std::string, Naming>> last_namings_;
+  const std::string after_;
+  std::optional<NameHistory> names_;
 };
 
 nlohmann::ordered_json TextOrNull(const std::string& text) {
@@ -159,7 +123,7 @@ Result<FeedPage> ReadFeed(const cluster::Metadata& metadata, const txn::Snapshot
                       "continue without \"after\"",
                       Code::kConflict);
   }
-  FeedView view = QUORATE_TRY(FeedView::Of(metadata, meta, reader, page.next));
+  FeedView view(metadata, meta, reader, page.next);
   Result<bool> is_admitted = false;
   std::size_t examined = 0;
   std::size_t bytes = 0;
@@ -171,9 +135,8 @@ Result<FeedPage> ReadFeed(const cluster::Metadata& metadata, const txn::Snapshot
     }
     page.next = position;
     FeedItem item{page.next, std::move(event)};
-    // The scope is checked again, because a name that the reader may not see must not select the event.
-    is_admitted = view.IsWithin(item, query.scope) ? view.Admit(item) : false;
-    if (is_admitted && *is_admitted && view.IsWithin(item, query.scope)) {
+    is_admitted = view.Select(item, query.scope);
+    if (is_admitted && *is_admitted) {
       bytes += item.event.details.size();
       page.items.push_back(std::move(item));
     }

@@ -29,9 +29,9 @@ void TokenIndex::Remove(std::string_view key, const Token& token) {
 }
 
 const TokenIndex::OfUser& TokenIndex::Find(std::string_view user) const {
-  static const OfUser kNone;
+  static const OfUser none;
   const auto found = users_.find(user);
-  return found == users_.end() ? kNone : found->second;
+  return found == users_.end() ? none : found->second;
 }
 
 std::vector<std::string> TokenIndex::KeysOf(std::string_view user) const {

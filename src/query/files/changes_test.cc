@@ -38,7 +38,7 @@ void ExpectChangesOfGit(TestRepo& test, const std::string& before, const std::st
     const std::size_t score = line.rfind(' ', line.find('\t')) + 2;
     line.erase(score, line.find('\t') - score);
   }
-  const std::vector<Change> changes =
+  const ChangeList changes =
       FindChanges(test.repo(), test.TreeOf(before), test.TreeOf(after), options).value();
   Strings found;
   for (const Change& change : changes) {
@@ -105,10 +105,9 @@ TEST(ChangesTest, APathWithASlashCoversASubmoduleButNoFile) {
                 "commit refs/heads/next\ncommitter C <c@example.com> 2 +0000\ndata 0\nM 160000 " +
                 std::string(40, '1') + " a\n");
   for (const auto& [before, after] : {std::pair("main", "next"), std::pair("next", "main")}) {
-    const std::vector<Change> changes =
-        FindChanges(test.repo(), test.TreeOf(before), test.TreeOf(after),
-                    {.paths = {.patterns = {"a/"}}})
-            .value();
+    const ChangeList changes = FindChanges(test.repo(), test.TreeOf(before), test.TreeOf(after),
+                                           {.paths = {.patterns = {"a/"}}})
+                                   .value();
     ASSERT_EQ(changes.size(), 1U);
     EXPECT_EQ(RawLineOf(changes[0]), test.git().Output({"diff-tree", before, after, "--", "a/"}));
   }

@@ -629,7 +629,7 @@ paths:
       tags: [writing]
       summary: Merge a commit into a branch
       description: |-
-        The branch must exist. The result is that of `git merge-tree`. If the source is already merged, nothing changes. Commits without a common ancestor are refused. Each merge waits for its own round of replication.
+        The branch must exist. The result is that of `git merge-tree`, with the `.gitattributes` of the branch. If the source is already merged, nothing changes. Commits without a common ancestor are refused. Each merge waits for its own round of replication.
 
         To resolve conflicts, get them from `merge-preview`. Then send `resolutions`, with the preview's `base` as `old` and its `commit` as `source`.
       parameters: [{$ref: '#/components/parameters/transaction'}]

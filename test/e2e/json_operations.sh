@@ -43,6 +43,30 @@ test_expect_success 'the content of a resolution obeys the attributes' '
   post 200 merges "branch=\"text\", old=\"$(tip text)\", source=\"$(tip side)\", resolutions=[dict(path=\"f\", content=\"a\\r\\n\")]" &&
   gives 200 "file?rev=text&path=f" && echo a | cmp - said'
 
+test_expect_success 'a merge follows the attributes of its own branch' '
+  on merged first notes "$(seq 9)" && on one merged notes "$(seq 9 && echo one)" && on two merged notes "$(seq 9 && echo two)" && on top merged notes "$(echo top && seq 9)" &&
+  on united one .gitattributes "notes merge=union" && on whole one .gitattributes "notes -merge" &&
+  post 200 cherry-picks "branch=\"united\", commit=\"two\"" && post 409 merges "branch=\"whole\", source=\"top\"" &&
+  gives 200 "merge-preview?base=whole&rev=top" && grep "\"result\":\"conflicts\"" said'
+
+test_expect_success 'a link keeps a target that a checkout can make' '
+  for name in here there; do
+    post 200 commits "branch=\"$name\", start=\"merged\", message=\"m\", files=[dict(path=\"l\", link=True, content=\"$name\")]" || return
+  done &&
+  refuses files commits "branch=\"here\", message=\"m\", files=[dict(path=\"l\", content=\"\")]" &&
+  refuses resolutions merges "branch=\"here\", old=\"$(tip here)\", source=\"$(tip there)\", resolutions=[dict(path=\"l\", content=\"a\\0b\")]"'
+
+test_expect_success 'a mail has the lines of the stored file, and a refusal names its cause' '
+  on stored first dos "$(printf "a\r\nb\r")" && on changed stored dos "$(printf "a\r\nc\r")" &&
+  post 200 commits "branch=\"declared\", start=\"stored\", message=\"m\", files=[dict(path=\".gitattributes\", content=\"dos text\")]" &&
+  for signature in --signature=2.0 --no-signature; do
+    git -C w format-patch --stdout "$signature" -1 changed | base64 >mail &&
+      post 200 patches "branch=\"by$signature\", start=\"declared\", patch_base64=text(\"mail\")" &&
+      gives 200 "file?rev=by$signature&path=dos" && printf "a\r\nc\r\n" | cmp - said || return
+  done &&
+  post 409 patches "branch=\"changed\", patch_base64=text(\"mail\")" && grep "dos: patch does not apply" said &&
+  git -C w format-patch --stdout --cover-letter -1 changed >mail && refuses patch patches "branch=\"stored\", patch=text(\"mail\")" && grep "mail 1 has no diff" said'
+
 test_expect_success 'a side that has markers of its own is not taken' '
   on lines first old "$(seq 20)" && for name in left right; do
     git -C w checkout --quiet lines && git -C w rm --quiet old && on "$name" lines "$name" "$(seq 20 && echo "$name")" || return

@@ -95,7 +95,8 @@ Status ShowMergePreview(Browser& browser) {
   // No transaction takes the objects of this draft.
   service::Draft draft(browser.worker(), browser.request().context, browser.request().repository);
   QUORATE_TRY(draft.Refresh(&browser.snapshot()));
-  const query::Merged merged = QUORATE_TRY(query::MergeCommits(draft.repo(), ours, start.commit));
+  const query::Merged merged = QUORATE_TRY(
+      query::MergeCommits(draft.repo(), ours, start.commit, query::MergeAttributes::kOfOurs));
   Json page = {{"commit", start.commit.ToHex()},
                {"base", ours.ToHex()},
                {"merge_base", common.front().ToHex()},

@@ -173,20 +173,11 @@ Status CheckMembersOfAction(const service::FileChange& change) {
 }
 
 Status CheckLink(const service::FileChange& change) {
-  constexpr std::size_t kTargetBytesMax = 4095;  // A checkout on Linux fails for a longer one.
   if (change.action.is_link && !change.content) {
     return BadMember("link", "needs \"content\"");
   }
-  if (change.action.is_link != true) {
-    return Ok();
-  }
-  if (change.action.executable == true) {
+  if (change.action.is_link == true && change.action.executable == true) {
     return BadMember("link", "excludes \"executable\"");
-  }
-  const std::string& target = *change.content;
-  if (target.empty() || target.size() > kTargetBytesMax || target.contains('\0')) {
-    return BadMember("content",
-                     fmt::format("of a link must have 1 to {} bytes, and no NUL", kTargetBytesMax));
   }
   return Ok();
 }

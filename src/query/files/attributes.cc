@@ -321,7 +321,10 @@ Result<Attribute> Attributes::Find(std::string_view path, std::string_view name)
 }
 
 Status UseAttributes(Repo& repo, GitCommand& command) {
-  const ObjectId tree = QUORATE_TRY(TreeOfHead(repo));
+  return UseAttributesOf(repo, QUORATE_TRY(TreeOfHead(repo)), command);
+}
+
+Status UseAttributesOf(Repo& repo, const ObjectId& tree, GitCommand& command) {
   if (const auto known = repo.caches().attributes.Find(tree)) {
     command.attributes = **known;
     return Ok();

@@ -57,5 +57,6 @@ class Attributes {
 
 // Gives a process the attributes of HEAD.
 Status UseAttributes(Repo& repo, GitCommand& command);
+Status UseAttributesOf(Repo& repo, const ObjectId& tree, GitCommand& command);
 
 }  // namespace quorate::query

@@ -139,11 +139,14 @@ ConflictSide ParseConflictSide(const Repo& repo, std::string_view record) {
   return side;
 }
 
-Result<Merged> MergeByGit(Repo& repo, const ObjectId& ours, const ObjectId& theirs) {
+Result<Merged> MergeByGit(Repo& repo, const ObjectId& ours, const ObjectId& theirs,
+                          MergeAttributes attributes) {
   GitCommand command{.arguments = {"-c", "core.fsync=none", "merge-tree", "-z", "--write-tree",
                                    "--no-messages", "--allow-unrelated-histories", ours.ToHex(),
                                    theirs.ToHex()}};
-  QUORATE_TRY(UseAttributes(repo, command));
+  const ObjectId our_tree = QUORATE_TRY(repo.ReadLinks(ours)).tree;
+  QUORATE_TRY(attributes == MergeAttributes::kOfHead ? UseAttributes(repo, command)
+                                                     : UseAttributesOf(repo, our_tree, command));
   std::optional<ObjectId> tree;
   std::vector<ConflictSide> conflicts;
   const GitOutcome outcome =
@@ -201,7 +204,8 @@ std::vector<std::string> Merged::ConflictingPaths() const {
   return paths;
 }
 
-Result<Merged> MergeCommits(Repo& repo, const ObjectId& ours, const ObjectId& theirs) {
+Result<Merged> MergeCommits(Repo& repo, const ObjectId& ours, const ObjectId& theirs,
+                            MergeAttributes attributes) {
   const std::vector<ObjectId> bases = QUORATE_TRY(FindMergeBases(repo, ours, {theirs}));
   if (bases.size() == 1) {
     PlainMerge plain(repo, QUORATE_TRY(TreeOfCommit(repo, ours)));
@@ -210,12 +214,12 @@ Result<Merged> MergeCommits(Repo& repo, const ObjectId& ours, const ObjectId& th
       return Merged{.tree = *tree};
     }
   }
-  return MergeByGit(repo, ours, theirs);
+  return MergeByGit(repo, ours, theirs, attributes);
 }
 
 // Git 2.39 takes no base, so three scratch commits give it one. No tip reaches them, so no pack has them.
 Result<Merged> ApplyChange(Repo& repo, const ObjectId& onto, const ObjectId& before,
-                           const ObjectId& after) {
+                           const ObjectId& after, MergeAttributes attributes) {
   if (const auto tree = QUORATE_TRY(PlainMerge(repo, onto).Run(before, after))) {
     return Merged{.tree = *tree};
   }
@@ -230,15 +234,15 @@ Result<Merged> ApplyChange(Repo& repo, const ObjectId& onto, const ObjectId& bef
   };
   const ObjectId base = QUORATE_TRY(scratch(before, {}, "base"));
   const ObjectId ours = QUORATE_TRY(scratch(onto, {base}, "ours"));
-  return MergeByGit(repo, ours, QUORATE_TRY(scratch(after, {base}, "theirs")));
+  return MergeByGit(repo, ours, QUORATE_TRY(scratch(after, {base}, "theirs")), attributes);
 }
 
 Result<Merged> ReplayChange(Repo& repo, const ObjectId& onto, const ObjectId& commit,
-                            ReplayKind kind, std::size_t parent) {
+                            ReplayKind kind, std::size_t parent, MergeAttributes attributes) {
   const git::CommitLinks links = QUORATE_TRY(repo.ReadLinks(commit));
   const ObjectId before = QUORATE_TRY(TreeOfParent(repo, links, parent));
-  return kind == ReplayKind::kRevert ? ApplyChange(repo, onto, links.tree, before)
-                                     : ApplyChange(repo, onto, before, links.tree);
+  return kind == ReplayKind::kRevert ? ApplyChange(repo, onto, links.tree, before, attributes)
+                                     : ApplyChange(repo, onto, before, links.tree, attributes);
 }
 
 Result<CommitOrConflict> Rebase(Repo& repo, const ObjectId& upstream, const ObjectId& branch,

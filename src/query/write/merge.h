@@ -34,19 +34,25 @@ struct Merged {
   std::vector<std::string> ConflictingPaths() const;
 };
 
+// The `.gitattributes` that choose how a file is merged. Git takes those of its checkout, and Gitaly those of HEAD.
+enum class MergeAttributes : std::uint8_t { kOfHead, kOfOurs };
+
 // The commits need no common ancestor.
-Result<Merged> MergeCommits(Repo& repo, const ObjectId& ours, const ObjectId& theirs);
+Result<Merged> MergeCommits(Repo& repo, const ObjectId& ours, const ObjectId& theirs,
+                            MergeAttributes attributes = MergeAttributes::kOfHead);
 
 // Applies the change from the tree `before` to the tree `after` to the tree `onto`, as a cherry-pick does.
 Result<Merged> ApplyChange(Repo& repo, const ObjectId& onto, const ObjectId& before,
-                           const ObjectId& after);
+                           const ObjectId& after,
+                           MergeAttributes attributes = MergeAttributes::kOfHead);
 
 enum class ReplayKind : std::uint8_t { kCherryPick, kRevert };
 
 // Applies the change of `commit` against one of its parents to the tree `onto`, or undoes it there. `parent` counts
 // from 0. A first commit changes the empty tree. REQUIRES: `parent` is 0, or the commit has it.
 Result<Merged> ReplayChange(Repo& repo, const ObjectId& onto, const ObjectId& commit,
-                            ReplayKind kind, std::size_t parent = 0);
+                            ReplayKind kind, std::size_t parent = 0,
+                            MergeAttributes attributes = MergeAttributes::kOfHead);
 
 struct CommitOrConflict {
   std::optional<ObjectId> commit{};  // Nothing: there is a conflict.

@@ -24,8 +24,8 @@ bool MatchesWhole(std::string_view text, const RE2& pattern) {
 
 // Git splits a mailbox at some other lines that begin with "From ", too.
 std::optional<std::string_view> TakeMail(std::string_view& mailbox) {
-  static const RE2 kSeparator("From [0-9a-f]{40,64} Mon Sep 17 00:00:00 2001");
-  if (!MatchesWhole(mailbox.substr(0, mailbox.find('\n')), kSeparator)) {
+  static const RE2 separator("From [0-9a-f]{40,64} Mon Sep 17 00:00:00 2001");
+  if (!MatchesWhole(mailbox.substr(0, mailbox.find('\n')), separator)) {
     return std::nullopt;
   }
   const std::string_view mail =
@@ -36,13 +36,13 @@ std::optional<std::string_view> TakeMail(std::string_view& mailbox) {
 
 // Drops the statistics before the diff, and Git's version after it.
 std::optional<std::string_view> DiffInPatch(std::string_view patch) {
-  static const RE2 kStatistics("---\n( [^\n]*\n)*\n", RE2::Latin1);
-  static const RE2 kVersion("\n-- \n[0-9][^\n]*\n+", RE2::Latin1);
+  static const RE2 statistics("---\n( [^\n]*\n)*\n", RE2::Latin1);
+  static const RE2 version("\n-- \n[0-9][^\n]*\n+", RE2::Latin1);
   const std::size_t begin = patch.find("\ndiff --git ") + 1;
   const std::size_t end = patch.rfind("\n-- \n");
   if (end == std::string_view::npos || end < begin ||
-      !MatchesWhole(patch.substr(0, begin), kStatistics) ||
-      !MatchesWhole(patch.substr(end), kVersion)) {
+      !MatchesWhole(patch.substr(0, begin), statistics) ||
+      !MatchesWhole(patch.substr(end), version)) {
     return std::nullopt;
   }
   return patch.substr(begin, end + 1 - begin);
@@ -56,12 +56,12 @@ bool IsPlainName(std::string_view name) {
 
 std::optional<Identity> AuthorInMail(std::string_view name, std::string_view email,
                                      std::string_view date) {
-  static const RE2 kDate(
+  static const RE2 date_form(
       R"(\w{3}, \d\d? \w{3} (19[89]|20\d)\d \d\d:\d\d:[0-5]\d [-+](0\d|1[0-4])[0-5]\d)");
   std::istringstream text{std::string(date)};
   std::chrono::sys_seconds time;
   std::chrono::minutes east{};
-  if (!IsPlainName(name) || !IsPlainName(email) || !MatchesWhole(date, kDate) ||
+  if (!IsPlainName(name) || !IsPlainName(email) || !MatchesWhole(date, date_form) ||
       !std::chrono::from_stream(text, "%a, %d %b %Y %T %z", time,
                                 static_cast<std::string*>(nullptr), &east)) {
     return std::nullopt;
@@ -72,12 +72,13 @@ std::optional<Identity> AuthorInMail(std::string_view name, std::string_view ema
                   .minutes_east = static_cast<int>(east.count())};
 }
 
-// Works like `git stripspace`.
+// Works like `git stripspace`. The library takes two more bytes for white space.
 std::optional<std::string> CleanMailMessage(const std::string& message) {
   git::StartLibgit2();
   git_buf clean = GIT_BUF_INIT;
   std::optional<std::string> text;
-  if (!message.contains('\0') && git_message_prettify(&clean, message.c_str(), 0, 0) == 0) {
+  if (message.find_first_of(std::string_view("\0\f\v", 3)) == std::string::npos &&
+      git_message_prettify(&clean, message.c_str(), 0, 0) == 0) {
     text.emplace(clean.ptr, clean.size);
   }
   git_buf_dispose(&clean);

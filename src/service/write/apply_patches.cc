@@ -3,6 +3,7 @@
 #include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -106,11 +107,16 @@ class AmRepository {
   Result<std::optional<git::ObjectId>> Apply(const std::string& mailbox,
                                              const query::Identity& committer,
                                              const PatchOptions& options) {
+    if (options.is_for_api) {
+      QUORATE_TRY(files_.CreateDirectories(folder_ + "/git/info"));
+      QUORATE_TRY(files_.WriteFile(folder_ + "/git/info/attributes",
+                                   "* -text -ident -filter !working-tree-encoding\n"));
+    }
     // Git would otherwise guess the format, and one of its formats is a list of files to read.
-    query::GitCommand am =
-        Command({"am", "--quiet", "--patch-format=mbox",
-                 options.may_use == PatchMayUse::kAnyBlob ? "--3way" : "--no-3way",
-                 options.keeps_carriage_returns ? "--keep-cr" : "--no-keep-cr", "--", mailbox});
+    query::GitCommand am = Command(
+        {"-c", "advice.amWorkDir=false", "am", "--quiet", "--patch-format=mbox",
+         "--quoted-cr=nowarn", options.may_use == PatchMayUse::kAnyBlob ? "--3way" : "--no-3way",
+         options.is_for_api ? "--keep-cr" : "--no-keep-cr", "--", mailbox});
     am.environment.insert(am.environment.end(), {"GIT_COMMITTER_NAME=" + committer.name,
                                                  "GIT_COMMITTER_EMAIL=" + committer.email,
                                                  "GIT_COMMITTER_DATE=@" + committer.Date()});
@@ -123,11 +129,20 @@ class AmRepository {
     if (outcome.status != 0 && git::Complains(outcome.errors, git::Complaint::kMergeOverwrites)) {
       return std::optional<git::ObjectId>();
     }
-    if (said.starts_with("Patch failed at")) {  // The other lines are advice for a terminal.
-      return Error(Code::kConflict, said.substr(0, said.find('\n')));
+    said.erase(
+        std::min(said.find('\n'), said.size()));  // The other lines are advice for a terminal.
+    if (said.starts_with("Patch failed at")) {
+      return options.is_for_api ? Failure(Code::kConflict, outcome, said)
+                                : Error(Code::kConflict, said);
+    }
+    if (said.starts_with("Patch is empty") && options.is_for_api) {
+      const std::string next = QUORATE_TRY(files_.ReadFile(folder_ + "/git/rebase-apply/next"));
+      return Error(Code::kInvalidArgument,
+                   fmt::format("mail {} has no diff; leave out cover letters and empty commits",
+                               next.substr(0, next.find('\n'))));
     }
     if (outcome.status != 0) {
-      return Failure(Code::kInvalidArgument, outcome, said.substr(0, said.find('\n')));
+      return Failure(Code::kInvalidArgument, outcome, said);
     }
     return std::optional(
         QUORATE_TRY(IdInLine(QUORATE_TRY(files_.ReadFile(folder_ + "/git/HEAD")))));

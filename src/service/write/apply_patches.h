@@ -21,7 +21,9 @@ enum class PatchMayUse : std::uint8_t {
 
 struct PatchOptions {
   PatchMayUse may_use = PatchMayUse::kAnyBlob;
-  bool keeps_carriage_returns = false;  // Otherwise they count as the line ends of the mail.
+  // The lines of a patch are then those of the stored files, with their carriage returns, and errors name their cause.
+  // GitLab expects Gitaly's conversions and words.
+  bool is_for_api = false;
 };
 
 // Returns the last commit. `mailbox` is the path of a file. kConflict: a patch does not apply; the message is Git's, and

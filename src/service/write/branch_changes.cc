@@ -13,6 +13,7 @@
 #include "base/check.h"
 #include "base/field_error.h"
 #include "base/to_utf8.h"
+#include "query/files/tree.h"
 #include "query/history/ancestry.h"
 #include "query/history/object_text.h"
 #include "query/write/added_files.h"
@@ -51,6 +52,31 @@ Error NotClean(const query::ConflictResolver::Paths& paths) {
                                     : fmt::format("the merge has conflicts, the first in '{}'",
                                                   Printable(conflicts->paths.front())))
       .WithDetail(std::move(conflicts));
+}
+
+// A checkout fails at a link with such a target. A file can be a link without the request saying so.
+Status CheckLinkTargets(query::Repo& repo, const git::ObjectId& tree,
+                        const std::vector<query::FileAction>& actions) {
+  constexpr std::size_t kTargetBytesMax = 4095;
+  for (const query::FileAction& action : actions) {
+    if (!action.blob) {
+      continue;
+    }
+    const std::uint64_t size = QUORATE_TRY(repo.ReadInfo(*action.blob)).size;
+    if (size > 0 && size <= kTargetBytesMax &&
+        !QUORATE_TRY(repo.Read(*action.blob, git::ObjectType::kBlob)).content.contains('\0')) {
+      continue;
+    }
+    const std::optional<query::Entry> entry =
+        QUORATE_TRY(query::FindEntry(repo, tree, action.path));
+    if (entry && entry->id == *action.blob && entry->mode == git::kLinkMode) {
+      return Error(
+          Code::kInvalidArgument,
+          fmt::format("'{}' is a symbolic link, so its content must have 1 to {} bytes, and no NUL",
+                      Printable(action.path), kTargetBytesMax));
+    }
+  }
+  return Ok();
 }
 
 // Adds an action for a resolution that has a content.
@@ -123,6 +149,7 @@ Result<git::ObjectId> BranchChanges::Commit(const BranchBase& base, const FilesC
     }
   }
   const git::ObjectId unconverted = QUORATE_TRY(query::ApplyActions(repo, tree, actions));
+  QUORATE_TRY(AboutField("files", CheckLinkTargets(repo, unconverted, actions)));
   return CommitTree(base, {tree, unconverted, std::move(actions), commit.applies_attributes},
                     std::move(parents), commit.words, /*may_be_empty=*/true);
 }
@@ -191,7 +218,8 @@ Result<git::ObjectId> BranchChanges::Merge(const BranchBase& base, const BranchM
     return Error(Code::kConflict, fmt::format("{} has commits that '{}' lacks", Printable(branch_),
                                               Printable(merge.source)));
   }
-  const query::Merged merged = QUORATE_TRY(query::MergeCommits(base.repo, *base.tip, source));
+  const query::Merged merged = QUORATE_TRY(
+      query::MergeCommits(base.repo, *base.tip, source, query::MergeAttributes::kOfOurs));
   const git::ObjectId ours = QUORATE_TRY(base.repo.ReadLinks(*base.tip)).tree;
   const EditedTree tree = QUORATE_TRY(ResolveConflicts(base.repo, ours, merged, merge.resolutions));
   return CommitTree(base, tree,
@@ -209,8 +237,8 @@ Result<git::ObjectId> BranchChanges::Replay(const BranchBase& base, const Commit
                                               replay.mainline, commit.id.ToHex()));
   }
   const git::ObjectId ours = QUORATE_TRY(repo.ReadLinks(parent)).tree;
-  const query::Merged merged =
-      QUORATE_TRY(query::ReplayChange(repo, ours, commit.id, replay.kind, replay.mainline - 1));
+  const query::Merged merged = QUORATE_TRY(query::ReplayChange(
+      repo, ours, commit.id, replay.kind, replay.mainline - 1, query::MergeAttributes::kOfOurs));
   const EditedTree tree = QUORATE_TRY(ResolveConflicts(repo, ours, merged, replay.resolutions));
   return CommitTree(base, tree, {parent}, QUORATE_TRY(WordsOfReplay(commit, replay)),
                     /*may_be_empty=*/false);
@@ -235,6 +263,7 @@ Result<BranchChanges::EditedTree> BranchChanges::ResolveConflicts(query::Repo& r
     return NotClean(resolver.open());
   }
   tree.after = QUORATE_TRY(resolver.Finish());
+  QUORATE_TRY(AboutField("resolutions", CheckLinkTargets(repo, tree.after, tree.actions)));
   return tree;
 }
 
@@ -259,9 +288,9 @@ Result<git::ObjectId> BranchChanges::Patch(const BranchBase& base, const BranchP
   }
   DraftFile mailbox(*base.draft);
   QUORATE_TRY(mailbox.Append(patch.text));
-  return AboutField("patch", ApplyPatches(*base.draft, parent, QUORATE_TRY(mailbox.ToPath()),
-                                          patch.words.committer,
-                                          {.may_use = may_use, .keeps_carriage_returns = true}));
+  return AboutField("patch",
+                    ApplyPatches(*base.draft, parent, QUORATE_TRY(mailbox.ToPath()),
+                                 patch.words.committer, {.may_use = may_use, .is_for_api = true}));
 }
 
 Result<git::ObjectId> BranchChanges::Tag(const BranchBase& base, const AnnotatedTag& tag) const {

@@ -17,6 +17,7 @@ OTHER_MODULES = {"cli", "exporter", "gitlab", "server", "sim", "ssh"}
 ALLOWED = {
     # For Git and Git LFS.
     "query/write/plain_diff.cc": "--git",
+    "query/write/plain_mail.cc": "--git",
     "service/lfs/locks.cc": "--force",
     "service/push/first_push.cc": "--object-format --reuse-name",
     # For an operator who starts, repairs or restores a node.

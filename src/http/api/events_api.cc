@@ -33,12 +33,14 @@ Result<service::FeedQuery> ParseFeedQuery(const Request& request) {
   return query;
 }
 
-// Moves `query` to the end of the page, and `seen` to its snapshot.
+// Moves `query` to the end of the page, and `seen` to its snapshot. A node that lags gives the events that it has, but
+// never claims that no more follow.
 Awaitable<Result<service::FeedPage>> ReadFeedPage(Request& request, Exchange& exchange,
                                                   service::FeedQuery& query, Lsn& seen) {
-  const Result<txn::Snapshot> meta = co_await service::TakeSnapshot(request.node().meta());
+  const Result<txn::Snapshot> current = co_await service::TakeSnapshot(request.node().meta());
+  const Result<txn::Snapshot> meta = current ? current : request.node().meta().LocalSnapshot();
   if (!meta) {
-    co_return meta.error();
+    co_return current.error();
   }
   seen = meta->lsn();
   auto read = [&]() -> Result<service::FeedPage> {
@@ -49,6 +51,10 @@ Awaitable<Result<service::FeedPage>> ReadFeedPage(Request& request, Exchange& ex
     }
     service::FeedPage page =
         QUORATE_TRY(service::ReadFeed(request.node().metadata(), *meta, request.context, query));
+    if (!current && page.items.empty()) {
+      return current.error();
+    }
+    page.has_more = page.has_more || !current;
     query.after = page.next;
     return page;
   };

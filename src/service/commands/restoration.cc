@@ -275,10 +275,12 @@ Result<RepositoryHandle> FindOriginToShare(cluster::Node& node, const archive::A
              : RepositoryHandle();
 }
 
-// Resets `origin` if the repository could not be made as its fork.
+// Resets `origin` if the repository could not be made as its fork. The event names `from`, because the manifests may
+// still have a former name.
 Result<RepositoryHandle> CreateForRestore(const Services& services, const RequestContext& context,
                                           const archive::ArchivedRepository& archived,
-                                          const std::string& name, RepositoryHandle& origin) {
+                                          const std::string& from, const std::string& name,
+                                          RepositoryHandle& origin) {
   cluster::Node& node = services.deps.node;
   QUORATE_TRY(Authorize(node.access(), context, Action::kCreate, name));
   if (origin != nullptr &&
@@ -290,7 +292,7 @@ Result<RepositoryHandle> CreateForRestore(const Services& services, const Reques
                               .stage_refs = {},
                               .takes_settings = true,
                               .author = context.author(),
-                              .restored_from = archived.name})) {
+                              .restored_from = from})) {
     EndPreparationEarly(node, context.actor, name);
     return txn::AfterCommit(cluster::HoldReplica(env::Await<Result<RepositoryHandle>>(
         [&](cluster::FindDone done) { node.repositories().Find(name, std::move(done)); })));
@@ -301,7 +303,7 @@ Result<RepositoryHandle> CreateForRestore(const Services& services, const Reques
                            .format = archived.format,
                            .default_branch = archived.default_branch,
                            .takes_settings = true,
-                           .source = archived.name,
+                           .source = from,
                            .is_restored = true});
 }
 
@@ -365,7 +367,8 @@ Result<Restoration> Restoration::Begin(const Services& services, const RequestCo
       QUORATE_TRY(FindOriginToShare(services.deps.node, files, archived, until));
   RequestContext creator = context;
   creator.is_gitlab = table.IsInStorage(name);  // Nobody else creates there.
-  Result<RepositoryHandle> made = CreateForRestore(services, creator, archived, name, origin);
+  Result<RepositoryHandle> made =
+      CreateForRestore(services, creator, archived, source.name, name, origin);
   if (!made && made.error().code() == Code::kAlreadyExists) {
     made = FindSuspended(services.deps.node, name, IdentifySource(files, archived, until),
                          made.error());

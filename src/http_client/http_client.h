@@ -62,6 +62,7 @@ struct Request {
   std::optional<std::string_view> body{};
   const BodySource* source = nullptr;  // In place of `body`.
   std::uint64_t from_byte = 0;         // Asks for the rest of the answer from here on.
+  std::uint64_t end_byte = 0;          // If not 0, asks only for the bytes before this one.
   std::optional<AwsSigning> aws{};
   // Gets the body of a 2xx answer as it arrives, in place of Response::body. Its error ends the request.
   std::function<Status(std::string_view bytes)> sink{};

@@ -55,10 +55,10 @@ class Upload {
     return Ok();
   }
 
-  Status Finish() {
+  Status Finish(bool replaces) {
     if (id_.empty()) {
-      QUORATE_TRY(
-          requests_.Send({.method = "PUT", .key = key_, .body = part_, .unless_exists = true}));
+      QUORATE_TRY(requests_.Send(
+          {.method = "PUT", .key = key_, .body = part_, .unless_exists = !replaces}));
       return Ok();
     }
     if (!part_.empty()) {
@@ -174,21 +174,42 @@ class Bucket final : public Storage {
 
   Status WriteLarge(const std::string& name, const EstimateBytes& estimate,
                     const std::function<Status(const Append&)>& write) override {
-    Upload upload(requests_, prefix_ + name, estimate);
-    const auto fill = [&]() -> Status {
-      QUORATE_TRY(write([&upload](std::string_view bytes) { return upload.Append(bytes); }));
-      return upload.Finish();
-    };
-    Status filled = fill();
-    if (!filled) {
-      upload.Abandon();
-    }
-    return filled;
+    return Put(name, estimate, /*replaces=*/false, write);
+  }
+
+  Status Replace(const std::string& name, const EstimateBytes& estimate,
+                 const std::function<Status(const Append&)>& write) override {
+    return Put(name, estimate, /*replaces=*/true, write);
   }
 
   Status Read(const std::string& name, const Append& sink) const override {
     QUORATE_TRY(requests_.Send({.method = "GET", .key = prefix_ + name, .sink = sink}));
     return Ok();
+  }
+
+  Result<std::string> ReadRange(const std::string& name, std::uint64_t offset,
+                                std::size_t size) const override {
+    std::string bytes;
+    bytes.reserve(size);
+    const auto take = [&](std::string_view piece) -> Status {
+      if (bytes.size() + piece.size() > size) {
+        return AsBucketFailure(
+            Error(Code::kInvalidArgument, "the service ignores the range of a request"));
+      }
+      bytes += piece;
+      return Ok();
+    };
+    QUORATE_TRY(requests_.Send({.method = "GET",
+                                .key = prefix_ + name,
+                                .sink = take,
+                                .from_byte = offset,
+                                .end_byte = offset + size}));
+    return bytes;
+  }
+
+  Result<std::string> SignLink(const std::string& name, std::chrono::sys_seconds now,
+                               std::chrono::seconds lifetime) const override {
+    return requests_.SignLink(prefix_ + name, now, lifetime);
   }
 
   Status Remove(const std::string& name) override {
@@ -260,6 +281,20 @@ class Bucket final : public Storage {
   }
 
  private:
+  Status Put(const std::string& name, const EstimateBytes& estimate, bool replaces,
+             const std::function<Status(const Append&)>& write) {
+    Upload upload(requests_, prefix_ + name, estimate);
+    const auto fill = [&]() -> Status {
+      QUORATE_TRY(write([&upload](std::string_view bytes) { return upload.Append(bytes); }));
+      return upload.Finish(replaces);
+    };
+    Status filled = fill();
+    if (!filled) {
+      upload.Abandon();
+    }
+    return filled;
+  }
+
   const std::string address_;
   const std::string prefix_;         // Empty, or with a final slash.
   mutable BucketRequests requests_;  // Safe from any thread.

@@ -1,16 +1,20 @@
 #include "archive/storage/bucket_requests.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/evp.h>
 
 #include <algorithm>
 #include <array>
+#include <chrono>
+#include <format>
 #include <optional>
 #include <pugixml.hpp>
 
 #include "base/bytes.h"
 #include "base/check.h"
 #include "base/digest.h"
+#include "base/hmac.h"
 #include "base/percent.h"
 #include "env/wait.h"
 
@@ -24,6 +28,7 @@ constexpr milliseconds kPauseMax(10'000);
 constexpr int kNotThere = 404;
 constexpr int kTimedOut = 408;
 constexpr int kExists = 412;
+constexpr int kBeyondEnd = 416;
 constexpr int kTooMany = 429;
 constexpr int kBroken = 500;
 constexpr int kNotImplemented = 501;
@@ -106,6 +111,40 @@ std::string BucketRequests::UrlOf(const BucketRequest& request) const {
   return url;
 }
 
+// Signature Version 4 in the query. libcurl can sign only headers.
+Result<std::string> BucketRequests::SignLink(const std::string& key, std::chrono::sys_seconds now,
+                                             std::chrono::seconds lifetime) {
+  const Credentials credentials = QUORATE_TRY(credentials_.Find());
+  const std::string time = std::format("{:%Y%m%dT%H%M%SZ}", now);
+  const std::array<std::string, 4> parts = {time.substr(0, 8), options_.region, "s3",
+                                            "aws4_request"};
+  const std::string scope = fmt::format("{}", fmt::join(parts, "/"));
+  BucketRequest request{.method = "GET",
+                        .key = key,
+                        .query = {{"X-Amz-Algorithm", "AWS4-HMAC-SHA256"},
+                                  {"X-Amz-Credential", credentials.id + "/" + scope},
+                                  {"X-Amz-Date", time},
+                                  {"X-Amz-Expires", std::to_string(lifetime.count())}}};
+  if (!credentials.token.empty()) {
+    request.query.emplace_back("X-Amz-Security-Token", credentials.token);
+  }
+  request.query.emplace_back("X-Amz-SignedHeaders", "host");
+  const std::string url = UrlOf(request);
+  const std::size_t host = url.find("//") + 2;
+  const std::size_t path = url.find('/', host);
+  const std::size_t query = url.find('?');
+  const std::string canonical =
+      fmt::format("GET\n{}\n{}\nhost:{}\n\nhost\nUNSIGNED-PAYLOAD", url.substr(path, query - path),
+                  url.substr(query + 1), url.substr(host, path - host));
+  std::string signing_key = "AWS4" + credentials.secret;
+  for (const std::string& part : parts) {
+    signing_key = HmacSha256(signing_key, part);
+  }
+  return url + "&X-Amz-Signature=" +
+         HexEncode(HmacSha256(signing_key, fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope,
+                                                       Sha256(canonical).ToHex())));
+}
+
 Result<BucketAnswer> BucketRequests::SendOnce(const BucketRequest& request, Passed& passed) {
   const Credentials credentials = QUORATE_TRY(credentials_.Find());
   http_client::Request sent{
@@ -113,7 +152,8 @@ Result<BucketAnswer> BucketRequests::SendOnce(const BucketRequest& request, Pass
       .url = UrlOf(request),
       .headers = HeadersOf(request, credentials.token),
       .body = request.method == "GET" ? std::nullopt : std::optional(request.body),
-      .from_byte = passed.bytes,
+      .from_byte = request.from_byte + passed.bytes,
+      .end_byte = request.end_byte,
       .aws = http_client::AwsSigning{.region = options_.region,
                                      .service = "s3",
                                      .key_id = credentials.id,
@@ -158,6 +198,9 @@ Result<BucketAnswer> BucketRequests::Validate(const BucketRequest& request,
       (request.unless_exists && status == kExists)) {
     std::erase(response.etag, '"');
     return BucketAnswer{.body = std::move(response.body), .etag = std::move(response.etag)};
+  }
+  if (request.end_byte > 0 && status == kBeyondEnd) {
+    return BucketAnswer();
   }
   if (request.unless_exists && status == kNotImplemented) {
     knows_conditions_ = false;

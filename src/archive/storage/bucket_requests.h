@@ -28,6 +28,9 @@ struct BucketRequest {
   std::string_view body{};
   // Receives the body of a successful response. Without a sink, BucketAnswer has the body.
   std::function<Status(std::string_view)> sink{};
+  // The range of a download. An end of 0 is that of the file.
+  std::uint64_t from_byte = 0;
+  std::uint64_t end_byte = 0;
   // If true, an existing file stays unchanged, and that is not an error.
   bool unless_exists = false;
   // True for a request of a multipart upload. A failure would waste the earlier parts, so the
@@ -59,6 +62,9 @@ class BucketRequests {
   // - kInvalidArgument: the service refuses, for example because the credentials are wrong or the
   //   bucket does not exist.
   Result<BucketAnswer> Send(const BucketRequest& request);
+  // Returns a presigned URL for the download of `key`. Fails like BucketCredentials::Find().
+  Result<std::string> SignLink(const std::string& key, std::chrono::sys_seconds now,
+                               std::chrono::seconds lifetime);
 
  private:
   // The number of bytes that all attempts of one request have passed to its sink, and the sink's

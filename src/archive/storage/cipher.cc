@@ -71,6 +71,12 @@ std::string Cipher::Disguise(std::string_view text) const {
   return HexEncode(HmacSha256(key_, fmt::format("quorate name {}", text)));
 }
 
+std::uint64_t Cipher::SealedSize(std::uint64_t plain_bytes) {
+  const std::uint64_t pieces =
+      std::max<std::uint64_t>((plain_bytes + kPieceBytes - 1) / kPieceBytes, 1);
+  return kEncryptedLine.size() + kSaltBytes + plain_bytes + pieces * kTagBytes;
+}
+
 std::string Cipher::KeyOf(std::string_view name, std::string_view salt) const {
   return HmacSha256(key_, fmt::format("quorate file {}{}", salt, name));
 }

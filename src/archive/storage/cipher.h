@@ -26,6 +26,9 @@ class Cipher {
   // Returns 64 hexadecimal digits that represent `text` in a file name without revealing it.
   std::string Disguise(std::string_view text) const;
 
+  // Returns the size of a file of `plain_bytes` after its encryption.
+  static std::uint64_t SealedSize(std::uint64_t plain_bytes);
+
   // Encrypts one file. `name` is its path within the archive, and decryption needs the same name.
   class Encryption {
    public:

@@ -51,9 +51,10 @@ Status MakeFolder(env::FileSystem& files, const std::string& folder, const std::
   return files.Sync(top);  // The folder between the two may be new, too.
 }
 
-Status Publish(env::FileSystem& files, const std::string& part, const std::string& path) {
+Status Publish(env::FileSystem& files, const std::string& part, const std::string& path,
+               bool replaces) {
   QUORATE_TRY(files.Sync(part));
-  QUORATE_TRY(files.Exists(path) ? files.RemoveAll(part) : files.Rename(part, path));
+  QUORATE_TRY(!replaces && files.Exists(path) ? files.RemoveAll(part) : files.Rename(part, path));
   return files.Sync(ParentOf(path));
 }
 
@@ -86,6 +87,16 @@ auto Folder::Run(Call call) const -> decltype(call(std::declval<env::FileSystem&
 }
 
 Status Folder::Write(const std::string& name, const std::function<Status(const Append&)>& write) {
+  return Put(name, /*replaces=*/false, write);
+}
+
+Status Folder::Replace(const std::string& name, const EstimateBytes& /*estimate*/,
+                       const std::function<Status(const Append&)>& write) {
+  return Put(name, /*replaces=*/true, write);
+}
+
+Status Folder::Put(const std::string& name, bool replaces,
+                   const std::function<Status(const Append&)>& write) {
   const std::string path = PathOf(name);
   // Another node or thread may write the same file at the same time.
   static std::atomic<std::uint64_t> writes = 0;
@@ -100,7 +111,9 @@ Status Folder::Write(const std::string& name, const std::function<Status(const A
                         }).has_value();
     }
     QUORATE_TRY(Fill(part, write));
-    return Run([part, path](env::FileSystem& files) { return Publish(files, part, path); });
+    return Run([part, path, replaces](env::FileSystem& files) {
+      return Publish(files, part, path, replaces);
+    });
   };
   Status written = write_all();
   if (written) {
@@ -159,6 +172,13 @@ Status Folder::Read(const std::string& name, const Append& sink) const {
       return Ok();
     }
   }
+}
+
+Result<std::string> Folder::ReadRange(const std::string& name, std::uint64_t offset,
+                                      std::size_t size) const {
+  return Run([path = PathOf(name), offset, size](env::FileSystem& files) {
+    return files.ReadRange(path, offset, size);
+  });
 }
 
 Result<std::vector<ListedFile>> Folder::List(const std::string& subfolder, Sizes sizes) const {

@@ -32,7 +32,11 @@ class Folder final : public Storage {
 
   const std::string& address() const override { return path_; }
   Status Write(const std::string& name, const std::function<Status(const Append&)>& write) override;
+  Status Replace(const std::string& name, const EstimateBytes& estimate,
+                 const std::function<Status(const Append&)>& write) override;
   Status Read(const std::string& name, const Append& sink) const override;
+  Result<std::string> ReadRange(const std::string& name, std::uint64_t offset,
+                                std::size_t size) const override;
   Status Remove(const std::string& name) override;
   Status RemoveUnfinished(const std::string& subfolder) override;
   Result<std::vector<ListedFile>> List(const std::string& subfolder, Sizes sizes) const override;
@@ -45,6 +49,8 @@ class Folder final : public Storage {
   // that it uses.
   template <class Call>
   auto Run(Call call) const -> decltype(call(std::declval<env::FileSystem&>()));
+  Status Put(const std::string& name, bool replaces,
+             const std::function<Status(const Append&)>& write);
   Status Fill(const std::string& part, const std::function<Status(const Append&)>& write);
 
   const std::string path_;

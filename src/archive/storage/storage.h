@@ -1,6 +1,6 @@
 // Storage holds the files of an archive. It is a folder (folder.h) or a bucket (bucket.h).
 //
-// Files appear atomically and never change. Names may contain slashes. Safe from any thread; calls
+// Files appear atomically, and only Replace() changes one. Names may contain slashes. Safe from any thread; calls
 // block, and fail with these codes:
 // - kNotFound: there is no such file or folder.
 // - kUnavailable: the storage cannot be reached now.
@@ -8,6 +8,8 @@
 //   bucket does not exist.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -46,8 +48,25 @@ class Storage {
     return Write(name, write);
   }
 
+  // Works like WriteLarge(), but the new file takes the place of an existing one, in one step.
+  virtual Status Replace(const std::string& /*name*/, const EstimateBytes& /*estimate*/,
+                         const std::function<Status(const Append&)>& /*write*/) {
+    return Error(Code::kInvalidArgument, "this storage replaces no file");
+  }
+
   // Passes the file to `sink` in pieces.
   virtual Status Read(const std::string& name, const Append& sink) const = 0;
+  // Returns at most `size` bytes from `offset` on. It returns fewer only at the end of the file.
+  virtual Result<std::string> ReadRange(const std::string& /*name*/, std::uint64_t /*offset*/,
+                                        std::size_t /*size*/) const {
+    return Error(Code::kInvalidArgument, "this storage reads only whole files");
+  }
+  // Returns a URL at which anyone can download the file for so long.
+  virtual Result<std::string> SignLink(const std::string& /*name*/,
+                                       std::chrono::sys_seconds /*now*/,
+                                       std::chrono::seconds /*lifetime*/) const {
+    return Error(Code::kInvalidArgument, "only a bucket has signed links");
+  }
 
   // Removes a file. A missing file is not an error.
   virtual Status Remove(const std::string& name) = 0;

@@ -123,7 +123,9 @@ class Transfer {
       Set(CURLOPT_INFILESIZE_LARGE, source->size ? static_cast<curl_off_t>(*source->size) : -1);
       Set(CURLOPT_LOW_SPEED_LIMIT, 0L);
     }
-    if (request_.from_byte > 0) {
+    if (request_.end_byte > 0) {
+      Set(CURLOPT_RANGE, fmt::format("{}-{}", request_.from_byte, request_.end_byte - 1).c_str());
+    } else if (request_.from_byte > 0) {
       Set(CURLOPT_RANGE, fmt::format("{}-", request_.from_byte).c_str());
     }
     if (const std::optional<AwsSigning>& aws = request_.aws) {

@@ -17,7 +17,7 @@ include(QuorateRocksDb)
 
 add_subdirectory(proto)
 
-foreach(module base env http_client peer net grpc git objects query kv consensus log txn access oidc raft cluster changefeed hooks archive exporter service mirror health http gitlab cli server ssh sim)
+foreach(module base env http_client peer net grpc git objects query kv consensus log txn access oidc raft cluster changefeed hooks archive offload exporter service mirror health http gitlab cli server ssh sim)
   if(EXISTS ${PROJECT_SOURCE_DIR}/src/${module}/CMakeLists.txt)
     add_subdirectory(src/${module})
   endif()

@@ -227,6 +227,7 @@ paths:
       responses:
         '200': {description: OK, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
         '206': {description: A range, content: {application/octet-stream: {schema: {type: string, format: binary}}}}
+        '307': {description: 'A signed link to the bucket, if `lfs.link_lifetime` is set'}
         default: {$ref: '#/components/responses/LfsError'}
     put:
       operationId: uploadLfs
@@ -2053,6 +2054,54 @@ paths:
                         problems: {type: array, items: {type: string}}
                         settings: {type: object, nullable: true, additionalProperties: {type: string}, description: 'Digests are comparable only within one answer'}
         default: {$ref: '#/components/responses/Error'}
+  /api/v1/lfs/bucket:
+    get:
+      operationId: showLfsBucket
+      tags: [lfs]
+      summary: Count the LFS files in the bucket and on the disks
+      description: 'A file counts once for each repository that has it. Empty files never move, and do not count.'
+      responses:
+        '200':
+          description: OK
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [target, recall, files_in_bucket, bytes_in_bucket, files_on_disks, bytes_on_disks, files_in_transit, unread_repositories, unused_copies, problems, damaged, damaged_list]
+                properties:
+                  target: {type: string, nullable: true, description: '`lfs.target` of the node that answers'}
+                  recall: {type: boolean}
+                  files_in_bucket: {type: integer}
+                  bytes_in_bucket: {type: integer}
+                  files_on_disks: {type: integer}
+                  bytes_on_disks: {type: integer}
+                  files_in_transit: {type: integer, description: 'The number of files that are being written to the bucket'}
+                  unread_repositories: {type: integer, description: 'The number of repositories that could not be counted'}
+                  unused_copies: {type: integer, description: 'The number of copies that wait for the end of `lfs.grace`'}
+                  problems: {type: array, items: {type: string}}
+                  damaged: {type: integer, description: 'The number of copies that are missing or damaged'}
+                  damaged_list: {type: array, description: 'The first 100 of them', items: {type: object, required: [oid, size, repositories], properties: {oid: {type: string}, size: {type: integer}, repositories: {type: array, items: {type: string}}}}}
+        default: {$ref: '#/components/responses/Error'}
+    patch:
+      operationId: changeLfsBucket
+      tags: [lfs]
+      summary: Begin or end a recall of all LFS files to the disks
+      description: 'The answer comes before the files have moved.'
+      requestBody:
+        required: true
+        content: {application/json: {schema: {type: object, required: [recall], properties: {recall: {type: boolean}}}}}
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [recall], properties: {recall: {type: boolean}}}}}}
+        default: {$ref: '#/components/responses/Error'}
+  /api/v1/lfs/bucket/adopt:
+    post:
+      operationId: adoptLfsBucket
+      tags: [lfs]
+      summary: Use an empty `lfs.target` instead of the former bucket
+      description: 'Nothing changes if the target is already that of the cluster.'
+      responses:
+        '200': {description: OK, content: {application/json: {schema: {type: object, required: [target], properties: {target: {type: string}}}}}}
+        default: {$ref: '#/components/responses/Error'}
   /api/v1/cluster/replicas:
     put:
       operationId: setReplicas
@@ -2485,6 +2534,14 @@ components:
           type: array
           description: 'The LFS files that were repaired'
           items: {type: object, required: [kind, name, reason, node], properties: {kind: {type: string}, name: {type: string}, reason: {type: string}, node: {type: integer}}}
+        lfs_bucket:
+          type: object
+          description: 'Present if the repository has files in the LFS bucket'
+          required: [checked, damaged, damaged_list]
+          properties:
+            checked: {type: boolean, description: 'False if the bucket could not be read'}
+            damaged: {type: integer, description: 'The number of missing or damaged files. `damages` includes them'}
+            damaged_list: {type: array, description: 'The ids of the first 100', items: {type: string}}
         lfs:
           type: object
           required: [files, missing, missing_list]
@@ -2512,6 +2569,7 @@ components:
         hidden_forks: {type: integer, description: 'The number of members that the caller may not read'}
         set_aside: {type: array, description: 'The former replicas of the repository, which a purge does not reach', items: {type: object, required: [node, path, unchosen], properties: {node: {type: integer}, path: {type: string}, unchosen: {type: boolean}}}}
         other_set_aside: {type: integer, description: 'The number of former replicas of other repositories that a recovery did not choose'}
+        lfs_bucket: {type: object, description: 'Present if the repository may have had one of the files in the LFS bucket', required: [erased, keeps_versions], properties: {erased: {type: boolean, description: 'If false, repeat the request'}, keeps_versions: {type: boolean, nullable: true, description: 'The bucket has versioning. Null if the server could not find out'}}}
         archive: {type: object, required: [purged_on_restore, expires_unix, keeps_versions], properties: {purged_on_restore: {type: boolean}, expires_unix: {type: integer, nullable: true}, keeps_versions: {type: boolean, nullable: true, description: 'The archive''s bucket has versioning. Null if the server could not find out'}}}
         reached:
           type: array
@@ -2994,6 +3052,7 @@ components:
         advice: {type: array, description: 'What an operator must do, the most urgent first', items: {type: string}}
         replicas: {type: integer, description: 'The number of voters that each repository should have'}
         version: {type: integer, description: 'The cluster version'}
+        lfs_bucket: {type: string, description: '`lfs.target`, if the node has one'}
         version_rise: {$ref: '#/components/schemas/UpgradeFinalizer'}
         archive: {$ref: '#/components/schemas/ArchiveStatus'}
         health:

@@ -8,7 +8,7 @@ import sys
 from collections import Counter
 from pathlib import Path
 
-LIMIT = 50_000
+LIMIT = 55_000
 DOCS = Path("docs")
 NOT_COUNTED = {"reference", "internals", "formats", "decisions", "developing.md"}
 

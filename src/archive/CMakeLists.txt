@@ -7,7 +7,7 @@ find_package(pugixml REQUIRED)
 
 quorate_module(archive COLD
   HEADERS
-    format/archive_files.h
+    format/archive_files.h format/bucket_access.h
     contents/awaited.h
     contents/contents.h
     contents/dating.h

@@ -65,6 +65,7 @@ quorate_module(cli UNOPTIMIZED
     integrations/mirror_command_line.h
     integrations/mirror_commands.h
     integrations/webhook_commands.h
+    lfs/bucket_commands.h
     lfs/lfs_command_line.h
     lfs/lfs_commands.h
     repo/admin_commands.h
@@ -133,6 +134,7 @@ quorate_module(cli UNOPTIMIZED
     integrations/mirror_command_line.cc
     integrations/mirror_commands.cc
     integrations/webhook_commands.cc
+    lfs/bucket_commands.cc
     lfs/lfs_command_line.cc
     lfs/lfs_commands.cc
     repo/admin_commands.cc

@@ -109,7 +109,7 @@ Result<PurgeReport> Maintenance::Purge(Repository& repository,
                                        const std::vector<git::ObjectId>& objects,
                                        std::stop_token cancelled,
                                        const std::function<void(std::string_view)>& on_step,
-                                       Erasure erasure) {
+                                       Erasure erasure, std::vector<Sha256Digest> lost_lfs_files) {
   QUORATE_TRY(deps_.membership.CheckMayLead(repository.name()));
   PruneOptions options{.grace = deps_.prune_grace,
                        .cancelled = std::move(cancelled),
@@ -127,6 +127,7 @@ Result<PurgeReport> Maintenance::Purge(Repository& repository,
       options.named_lfs_files.push_back(*file);
     }
   }
+  options.lost_lfs_files = std::move(lost_lfs_files);
   PurgeReport report{.removed = QUORATE_TRY(Prune(repository, options)), .missed = {}};
   if (report.removed.still_reached.empty() &&
       deps_.metadata.version.in_use() >= kVersionOfPurgedIds &&

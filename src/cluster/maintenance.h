@@ -46,7 +46,8 @@ class Maintenance {
   Result<PurgeReport> Purge(Repository& repository, const std::vector<git::ObjectId>& objects,
                             std::stop_token cancelled,
                             const std::function<void(std::string_view)>& on_step,
-                            Erasure erasure = Erasure::kAllPacks);
+                            Erasure erasure = Erasure::kAllPacks,
+                            std::vector<Sha256Digest> lost_lfs_files = {});
   // Registers `forget`, which is called when bytes were erased from this node, so that copies
   // elsewhere can be removed as well. A null function ends the notifications.
   void OnErased(std::function<void()> forget);

@@ -269,6 +269,10 @@ ArchiveWait& Node::archive_wait() const {
   return *impl_->archive_wait_;
 }
 
+std::unique_ptr<ReplicaQueue> Node::NewQueue(ReplicaJob job) const {
+  return std::make_unique<ReplicaQueue>(impl_->queues_, std::move(job));
+}
+
 PeriodicTasks::Deps Node::TasksOn(env::StrandPool& pool) const {
   return impl_->env_.TasksOn(pool);
 }

@@ -20,6 +20,8 @@ namespace quorate::cluster {
 class ArchiveWait;
 class ClusterAdmin;
 class ReplicaChecks;
+class ReplicaQueue;
+struct ReplicaJob;
 
 class Node {
  public:
@@ -49,6 +51,8 @@ class Node {
   ClusterAdmin admin() const;
   // Returns the dependencies for background work that shares the rhythm and the rest of this node.
   PeriodicTasks::Deps TasksOn(env::StrandPool& pool) const;
+  // Returns a queue of this node's scanner. It must not be destroyed before Stop().
+  std::unique_ptr<ReplicaQueue> NewQueue(ReplicaJob job) const;
   // Returns a directory for rendered views, which is emptied when the node opens.
   std::string views_directory() const;
 

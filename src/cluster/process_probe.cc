@@ -25,6 +25,8 @@ void ProcessProbe::Register(RpcServer& rpc) {
              [this](const Call& call) { return AskHere(ProbeTopic::kMirrors, call.request); });
   rpc.Handle({internal::kFindUserTraces}, Pool::kRemote,
              [this](const Call& call) { return AskHere(ProbeTopic::kUserTraces, call.request); });
+  rpc.Handle({internal::kAskLfsBucket}, Pool::kRemote,
+             [this](const Call& call) { return AskHere(ProbeTopic::kLfsBucket, call.request); });
 }
 
 Result<std::string> ProcessProbe::AskHere(ProbeTopic topic, const std::string& question) const {
@@ -44,8 +46,9 @@ std::map<NodeId, Result<std::string>> ProcessProbe::AskAll(ProbeTopic topic, Nod
                                                            peer::Links* links,
                                                            const std::string& question) const {
   constexpr std::array kMethods = {internal::kProbeProcess, internal::kDescribeUsage,
-                                   internal::kRunMirrors, internal::kFindUserTraces};
-  constexpr std::array kTimeoutSeconds = {30, 3, 3, 10};
+                                   internal::kRunMirrors, internal::kFindUserTraces,
+                                   internal::kAskLfsBucket};
+  constexpr std::array kTimeoutSeconds = {30, 3, 3, 10, 30};
   const std::chrono::seconds timeout(kTimeoutSeconds.at(static_cast<std::size_t>(topic)));
   std::vector<NodeId> others = nodes;
   const bool asks_self = std::erase(others, self) > 0;
@@ -62,7 +65,7 @@ std::map<NodeId, Result<std::string>> ProcessProbe::AskAll(ProbeTopic topic, Nod
     Result<std::string> answer =
         links == nullptr ? Error(Code::kUnavailable, "the node that was asked has no peer port")
                          : pending.at(node).get();
-    // A node of 0.4.0 does not know kFindUserTraces.
+    // A node of 0.4.0 does not know the last two methods.
     answers.emplace(node, internal::IsUnknownCall(answer)
                               ? Error(Code::kUnavailable, "it runs an earlier release")
                               : std::move(answer));

@@ -35,7 +35,7 @@ class ProcessProbe {
   Result<std::string> AskHere(ProbeTopic topic, const std::string& question) const;
 
   mutable Mutex mutex_;
-  std::array<Probe, 4> probes_ QUORATE_GUARDED_BY(mutex_);
+  std::array<Probe, 5> probes_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::cluster

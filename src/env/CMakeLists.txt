@@ -8,6 +8,7 @@ quorate_module(env
     clock.h
     device_error.h
     file_system.h
+    in_parallel.h
     logger.h
     metrics.h
     posix/accounts.h

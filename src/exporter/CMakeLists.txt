@@ -9,7 +9,6 @@ quorate_module(exporter COLD
     earlier_result.h
     export_env.h
     image.h
-    in_parallel.h
     newest_names.h
     node_export.h
     receipt.h

@@ -14,11 +14,11 @@
 #include "archive/contents/positions.h"
 #include "archive/format/words.h"
 #include "archive/restore/server_restore.h"
+#include "env/in_parallel.h"
 #include "env/thread.h"
 #include "env/wait.h"
 #include "exporter/archive_salvage.h"
 #include "exporter/bare_writer.h"
-#include "exporter/in_parallel.h"
 #include "objects/lfs_store.h"
 #include "objects/shadow_store.h"
 #include "txn/blocking.h"
@@ -68,7 +68,7 @@ class ArchiveExport {
     std::ranges::sort(order);
     for (std::size_t first = 0; first < order.size(); first += options_.repositories_per_node) {
       std::vector<Edition> editions(std::min(options_.repositories_per_node, order.size() - first));
-      QUORATE_TRY(InParallel(editions.size(), [&](std::size_t i) {
+      QUORATE_TRY(env::InParallel(editions.size(), [&](std::size_t i) {
         editions[i] = FindEdition(*by_partition_.at(order[first + i].second));
         return Ok();
       }));
@@ -182,8 +182,8 @@ class ArchiveExport {
   Status RemoveNode(const std::string& data) const {
     const std::string folder = data + "/partitions/";
     const std::vector<std::string> names = QUORATE_TRY(env_.files.List(folder));
-    QUORATE_TRY(InParallel(names.size(),
-                           [&](std::size_t i) { return env_.files.RemoveAll(folder + names[i]); }));
+    QUORATE_TRY(env::InParallel(
+        names.size(), [&](std::size_t i) { return env_.files.RemoveAll(folder + names[i]); }));
     return env_.files.RemoveAll(data);
   }
 

@@ -149,7 +149,12 @@ class BareWriter {
     if (!from_.original.empty() && !env_.files.Exists(source)) {
       source = from_.original + "/" + objects::NameOfLfsFile(id);
     }
-    QUORATE_TRY(Copy(source, to));
+    const bool is_here = env_.files.Exists(source);
+    if (!is_here && image_.has_files_in_bucket && !env_.fetch_from_bucket) {
+      return Error(Code::kNotFound, "it is not on this disk; for the LFS bucket, add --config");
+    }
+    QUORATE_TRY(is_here || !env_.fetch_from_bucket ? Copy(source, to)
+                                                   : env_.fetch_from_bucket(id, to));
     Sha256Hasher hasher;
     const std::uint64_t size = QUORATE_TRY(ReadPieces(to, [&hasher](std::string_view piece) {
       hasher.Update(piece);

@@ -1,8 +1,10 @@
 // What all parts of an export use.
 #pragma once
 
+#include <functional>
 #include <string>
 
+#include "base/digest.h"
 #include "base/result.h"
 #include "env/child.h"
 #include "env/file_system.h"
@@ -25,6 +27,8 @@ struct ExportEnv {
   env::ChildLauncher& children;
   env::Random& random;
   Reporter& reporter;
+  // Writes an LFS file from the bucket to a new path. It is null if no bucket is known.
+  std::function<Status(const Sha256Digest& id, const std::string& path)> fetch_from_bucket{};
 };
 
 }  // namespace quorate::exporter

@@ -74,6 +74,7 @@ std::vector<std::string> Image::Read(const txn::Snapshot& snapshot,
        }));
   note("the list of LFS files", txn::ForEachLfsFile(snapshot, [this](const txn::LfsFile& file) {
          lfs_files.insert(file.id);
+         has_files_in_bucket = has_files_in_bucket || file.is_in_bucket();
          return Ok();
        }));
   has_lost_refs = has_lost_refs || !errors.empty();

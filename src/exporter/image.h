@@ -34,6 +34,7 @@ struct Image {
       refs{};  // With HEAD, and with the values at the end of the tail.
   std::map<std::string, std::vector<std::string>> config{};
   std::set<Sha256Digest> lfs_files{};
+  bool has_files_in_bucket = false;
   std::map<git::ObjectId, std::int64_t> purged{};  // When, in microseconds since 1970.
   std::set<git::ObjectId> refused{};               // The purge list.
   std::vector<txn::RefEvent> tail{};

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "exporter/in_parallel.h"
+#include "env/in_parallel.h"
 #include "exporter/replica_export.h"
 #include "exporter/stored_names.h"
 #include "git/repository_name.h"
@@ -95,11 +95,11 @@ Status ExportNode(const StoppedData& data, const std::string& only, Destination&
       batch.push_back(std::move(named));
     }
     if (batch.size() == kNamesAtOnce) {
-      end = InParallel(batch.size(), export_one);
+      end = env::InParallel(batch.size(), export_one);
       batch.clear();
     }
   });
-  QUORATE_TRY(end ? InParallel(batch.size(), export_one) : end);
+  QUORATE_TRY(end ? env::InParallel(batch.size(), export_one) : end);
   return counted ? listed : Ok();  // A failing disk may have delivered the catalog only once.
 }
 
@@ -120,7 +120,7 @@ Status ExportSetAside(const StoppedData& data, const std::string& only, Destinat
   const CatalogVersion catalog{.source = "set-aside"};
   QUORATE_TRY(destination.UseCatalog(catalog, nullptr));
   env.reporter.OnCount(wanted.size());
-  return InParallel(wanted.size(), [&](std::size_t i) {
+  return env::InParallel(wanted.size(), [&](std::size_t i) {
     const StoppedData::SetAside& one = data.set_aside()[wanted[i]];
     NamedPartition named = all[wanted[i]];
     const std::string place = fmt::format("node-{}/{}", data.node().value, one.place);

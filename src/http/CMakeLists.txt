@@ -34,6 +34,7 @@ quorate_module(http
     api/import_api.h
     api/job.h
     api/lfs_api.h
+    api/lfs_bucket_api.h
     api/merge_preview.h
     api/mirror_api.h
     api/named_entry.h
@@ -126,6 +127,7 @@ quorate_module(http
     api/import_api.cc
     api/job.cc
     api/lfs_api.cc
+    api/lfs_bucket_api.cc
     api/merge_preview.cc
     api/mirror_api.cc
     api/named_entry.cc
@@ -233,7 +235,7 @@ quorate_module(http
     transport/transport_test.cc
     transport/uri_test.cc
   TEST_DEPS env_testing git_testing objects_testing http_testing
-  DEPS base env http_client peer net git objects query txn access oidc cluster hooks archive service mirror health
+  DEPS base env http_client peer net git objects query txn access oidc cluster hooks archive offload service mirror health
   PRIVATE_EXTERNAL absl::strings ZLIB::ZLIB fmt::fmt quorate::asio OpenSSL::SSL nlohmann_json::nlohmann_json
   PRECOMPILE [["http/transport/message_head.h"]] <nlohmann/json.hpp>)
 

@@ -14,6 +14,7 @@
 #include "http/api/history_api.h"
 #include "http/api/import_api.h"
 #include "http/api/lfs_api.h"
+#include "http/api/lfs_bucket_api.h"
 #include "http/api/merge_preview.h"
 #include "http/api/mirror_api.h"
 #include "http/api/provider_api.h"
@@ -189,6 +190,10 @@ std::span<const Route> Routes() {
     {"GET",    "/api/v1/quotas", kShowCluster, kHere, &ListQuotas},
     {"PUT",    "/api/v1/quotas", kManageCluster, kHere, &PutQuota, kJson, 200, "scope"},
     {"DELETE", "/api/v1/quotas", kManageCluster, kHere, &DeleteQuota, kNoBody, 200, "scope"},
+
+    {"GET",    "/api/v1/lfs/bucket", kManageCluster, kWithoutMajority, &ShowLfsBucket},
+    {"PATCH",  "/api/v1/lfs/bucket", kManageCluster, kHere, &ChangeLfsBucket, kJson},
+    {"POST",   "/api/v1/lfs/bucket/adopt", kManageCluster, kHere, &AdoptLfsBucket},
 
     {"GET",    "/api/v1/gitlab/check", kManageCluster, kWithoutMajority, &CheckGitLab},
 

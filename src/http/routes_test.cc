@@ -119,6 +119,7 @@ std::map<std::string, Expectation> Expectations() {
        "POST /recovery", "GET /recovery/result", "GET /nodes/{node}", "DELETE /nodes/{node}",
        "POST /nodes/{node}/keep", "POST /nodes/{node}/discard", "POST /nodes/{node}/drain",
        "DELETE /nodes/{node}/drain", "POST /nodes/{node}/replace"});
+  add(Need::kServer, api, {"GET lfs/bucket", "PATCH lfs/bucket", "POST lfs/bucket/adopt"});
   add(Need::kServer, api, {"GET gitlab/check", "GET cluster/top", "GET cluster/room"});
   add(Need::kUser, api, {"GET mirrors", "GET events"});
   add(Need::kAdmin, one, {"POST /restore"});

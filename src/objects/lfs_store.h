@@ -58,6 +58,7 @@ struct LfsSweep {
   // No restart installs the log entries up to this one again, and `is_recorded` reflects all of them.
   Lsn settled;
   std::chrono::nanoseconds now;  // The time on the monotonic clock.
+  // It returns false for a file that has moved to a bucket, too.
   std::function<Result<bool>(const Sha256Digest&)> is_recorded;
   // Sweep() calls this before its first removal. It must make `settled` and the records survive a power cut.
   std::function<Status()> sync_state;
@@ -135,6 +136,8 @@ class LfsStore {
   bool needs_sweep() const;
   // Returns whether the bytes of a dropped file may still be here.
   bool has_dropped() const;
+  // Works like has_dropped(), but counts only the files that this opening knows of.
+  bool awaits_removal() const;
   // Removes files without a record, and unfinished copies that were abandoned. At most one call may run at a time. The
   // first call lists all files, and later calls examine only the files that were added or dropped since.
   Status Sweep(const LfsSweep& sweep);

@@ -46,6 +46,11 @@ bool LfsStore::has_dropped() const {
          std::ranges::any_of(watched_, [](const auto& one) { return one.second.dropped; });
 }
 
+bool LfsStore::awaits_removal() const {
+  const MutexLock lock(mutex_);
+  return std::ranges::any_of(watched_, [](const auto& one) { return one.second.dropped; });
+}
+
 Status LfsStore::Sweep(const LfsSweep& sweep) {
   ExpireUnfinished(sweep.now);
   QUORATE_TRY(WatchAll(sweep));

@@ -23,6 +23,7 @@ quorate_module(server COLD
     commands/export_command.h
     commands/export_printer.h
     commands/inspect.h
+    commands/offline_bucket.h
     commands/recover.h
     commands/recovery_text.h
     commands/repair.h
@@ -31,6 +32,7 @@ quorate_module(server COLD
     config/config_error.h
     config/gitlab_options.h
     config/join_addresses.h
+    config/lfs_options.h
     config/memory_plan.h
     config/oidc_config.h
     config/secret_file.h
@@ -68,6 +70,7 @@ quorate_module(server COLD
     commands/export_command.cc
     commands/export_printer.cc
     commands/inspect.cc
+    commands/offline_bucket.cc
     commands/recover.cc
     commands/recovery_text.cc
     commands/repair.cc
@@ -75,6 +78,7 @@ quorate_module(server COLD
     config/config.cc
     config/gitlab_options.cc
     config/join_addresses.cc
+    config/lfs_options.cc
     config/memory_plan.cc
     config/oidc_config.cc
     config/secret_file.cc
@@ -110,7 +114,7 @@ quorate_module(server COLD
     serve/server_test.cc
   TEST_DEPS env_testing
   # cli comes last: the linker keeps the first copy of a template, and those of cli are not optimized.
-  DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive exporter service mirror health http gitlab cli
+  DEPS base env http_client peer net kv log consensus git objects txn oidc raft cluster hooks archive offload exporter service mirror health http gitlab cli
   PRIVATE_EXTERNAL absl::strings CURL::libcurl tomlplusplus::tomlplusplus nlohmann_json::nlohmann_json)
 target_include_directories(quorate_server PRIVATE ${PROJECT_BINARY_DIR}/generated)
 

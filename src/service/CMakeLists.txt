@@ -288,7 +288,7 @@ quorate_module(service
     remote/remote_test.cc
     retry_policy_test.cc
   TEST_DEPS env_testing git_testing objects_testing
-  DEPS base env http_client net git objects query txn access oidc cluster hooks archive
+  DEPS base env http_client net git objects query txn access oidc cluster hooks archive offload
   PRIVATE_EXTERNAL absl::strings fmt::fmt quorate::proto BZip2::BZip2 LibArchive::LibArchive ZLIB::ZLIB
   PRECOMPILE [["net/asio.h"]])
 set_source_files_properties(services.cc PROPERTIES

@@ -22,6 +22,9 @@
 namespace quorate::hooks {
 class Scripts;
 }
+namespace quorate::offload {
+class LfsBucket;
+}
 namespace quorate::oidc {
 class Issuers;
 class Provider;
@@ -86,6 +89,7 @@ struct ServiceDeps {
   env::StrandPool& lfs_bytes = git;   // Hashes, writes and reads LFS files.
   env::StrandPool& lfs_waits = commands;  // For transfers of LFS files that wait for other nodes.
   oidc::Provider* provider = nullptr;     // Null: people sign in with tokens only.
+  offload::LfsBucket* lfs_bucket = nullptr;  // Null: no LFS file is in a bucket.
 };
 
 // Safe from any thread. Destroy it after the last request has ended, and before its pools stop.

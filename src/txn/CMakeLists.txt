@@ -1,7 +1,7 @@
 find_package(absl REQUIRED)
 find_package(fmt REQUIRED)
 quorate_module(txn
-  HEADERS actors.h blocking.h changes.h commit_lfs_files.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h key_update.h lfs_locks.h lfs_records.h life_cycle.h outcome.h pace.h peers.h purge_list.h run_transaction.h snapshot.h stamped_key.h stored_replica.h stored_tail.h transaction.h transaction_manager.h usage.h
+  HEADERS actors.h blocking.h changes.h commit_lfs_files.h conflict.h consumer.h describe_entry.h entry_packs.h entry_trial.h git_view.h internal/unsafe_options.h key_update.h lfs_history.h lfs_locks.h lfs_records.h life_cycle.h outcome.h pace.h peers.h purge_list.h run_transaction.h snapshot.h stamped_key.h stored_replica.h stored_tail.h transaction.h transaction_manager.h usage.h
     transaction_records.h window_bounds.h
   SOURCES
     run_transaction.cc
@@ -41,6 +41,7 @@ quorate_module(txn
     internal/verification/verifier.cc
     internal/verification/window_keys.cc
     internal/window_queue.cc
+    lfs_history.cc
     lfs_locks.cc
     lfs_records.cc
     life_cycle.cc

@@ -50,7 +50,7 @@ Status CommitLfsFiles(TransactionManager& transactions, RepositoryId repository,
     }
     // A lost race has discarded the bytes, but its winner has probably brought the same files.
     for (const Sha256Digest& id : staged) {
-      if (!QUORATE_TRY(FindLfsFile(transaction.snapshot(), id))) {
+      if (!QUORATE_TRY(KeepsLfsBytes(transaction.snapshot(), id))) {
         return changed;
       }
     }

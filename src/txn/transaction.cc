@@ -10,6 +10,7 @@
 #include "git/ref_name.h"
 #include "txn/internal/transaction_state.h"
 #include "txn/internal/verification/window_keys.h"
+#include "txn/lfs_records.h"
 #include "txn/stamped_key.h"
 
 namespace quorate::txn {
@@ -89,7 +90,7 @@ Result<StagedRepository*> TouchExisting(Transaction::State& state, RepositoryId 
 
 // A counter is kept up to date without limits, too, because a quota may come back.
 Status StageUsage(Transaction::State& state) {
-  if (state.usage_source == nullptr || !state.packs.empty()) {
+  if (state.usage_source == nullptr || !state.packs.empty() || state.usage) {
     return Ok();
   }
   internal::StagedUsage staged;
@@ -305,6 +306,7 @@ Status Transaction::StageConfig(RepositoryId id, std::string_view name,
 Status Transaction::StageKey(std::string key, std::optional<std::optional<std::string>> expected,
                              std::optional<std::string> value) {
   QUORATE_TRY(CheckOpen(LifeCycleError::Call::kStage));
+  QUORATE_TRY(value && key.starts_with(kLfsFilePrefix) ? StageUsage(*state_) : Ok());
   if (key.empty() || key.size() > kUserKeyBytesMax) {
     return Invalid(fmt::format("a key has 1 to {} bytes", kUserKeyBytesMax));
   }

@@ -39,6 +39,11 @@ class ArchiveIdentity {
   // this check.
   static Status CheckIsOwn(const ArchiveFiles& files, const cluster::Metadata& metadata);
 
+  // Returns the id of the archive that the cluster writes now, or an empty string. Blocks on the store.
+  static Result<std::string> ReadRecordedId(const txn::Snapshot& meta) {
+    return QUORATE_TRY(ReadRecorded(meta)).id;
+  }
+
   // Verifies the target, and begins an archive if the target is empty and new. One thread at a time
   // may call it. Fails with kConflict if another node was faster.
   Status Check();

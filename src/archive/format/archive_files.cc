@@ -17,38 +17,44 @@ constexpr int kFormerEncrypted = 2;
 constexpr int kPlain = 3;
 constexpr int kEncrypted = 4;
 
-// Another attempt, or other credentials, may still read the file.
+}  // namespace
+
 bool IsAboutStorage(const Error& error) {
   const Code code = error.code();
   return IsBucketFailure(error) || code == Code::kUnavailable || code == Code::kInvalidArgument ||
          code == Code::kCancelled;
 }
 
-}  // namespace
+Result<std::optional<Cipher>> ReadKeyOf(const ArchivePlace& place, env::FileSystem& files) {
+  if (place.key_file.empty()) {
+    return std::optional<Cipher>();
+  }
+  Result<Cipher> read = Cipher::FromText(QUORATE_TRY(files.ReadFile(place.key_file)));
+  if (!read) {
+    return std::move(read).error().Wrap(place.key_file);
+  }
+  return std::optional(*std::move(read));
+}
+
+Result<std::unique_ptr<Storage>> OpenStorage(const ArchivePlace& place, env::FileSystem& files,
+                                             std::string writer, std::stop_token cancelled) {
+  if (IsBucket(place.target)) {
+    return OpenBucket(place.target, place.bucket, files, std::move(cancelled));
+  }
+  if (place.target.contains("://")) {
+    return Error(
+        Code::kInvalidArgument,
+        fmt::format("{}: a target is a folder, or a bucket (s3://BUCKET/PREFIX)", place.target));
+  }
+  return std::unique_ptr<Storage>(
+      std::make_unique<Folder>(place.target, files, std::move(writer), std::move(cancelled)));
+}
 
 Result<ArchiveFiles> ArchiveFiles::Open(const ArchivePlace& place, env::FileSystem& files,
                                         std::string writer, std::stop_token cancelled) {
-  std::optional<Cipher> cipher;
-  if (!place.key_file.empty()) {
-    const std::string text = QUORATE_TRY(files.ReadFile(place.key_file));
-    Result<Cipher> read = Cipher::FromText(text);
-    if (!read) {
-      return std::move(read).error().Wrap(place.key_file);
-    }
-    cipher = *std::move(read);
-  }
-  if (IsBucket(place.target)) {
-    std::unique_ptr<Storage> bucket =
-        QUORATE_TRY(OpenBucket(place.target, place.bucket, files, std::move(cancelled)));
-    return ArchiveFiles(std::move(bucket), std::move(cipher));
-  }
-  if (place.target.contains("://")) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("{}: an archive is in a folder, or in a bucket (s3://BUCKET/PREFIX)",
-                             place.target));
-  }
+  std::optional<Cipher> cipher = QUORATE_TRY(ReadKeyOf(place, files));
   return ArchiveFiles(
-      std::make_unique<Folder>(place.target, files, std::move(writer), std::move(cancelled)),
+      QUORATE_TRY(OpenStorage(place, files, std::move(writer), std::move(cancelled))),
       std::move(cipher));
 }
 

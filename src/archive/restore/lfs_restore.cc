@@ -44,6 +44,11 @@ bool IsPurgedLfsFile(const ArchivedRepository& archived, const txn::LfsFile& fil
 }
 
 Status LfsRestore::Add(const Segment& segment, bool is_base, const txn::CommittedChange& change) {
+  constexpr std::size_t kHoldsMax = 1000;
+  if (holds_.size() >= kHoldsMax) {
+    QUORATE_TRY(deps_.replay.Flush());
+    holds_.clear();
+  }
   QUORATE_TRY(is_base ? RemoveOthers(change) : Ok());
   for (const txn::CommittedChange::LfsMove& move : change.lfs) {
     QUORATE_TRY(Move(segment, change, move));
@@ -57,9 +62,16 @@ Status LfsRestore::RemoveOthers(const txn::CommittedChange& base) {
     gone.erase(move.key);
   }
   for (const auto& [key, value] : gone) {
-    QUORATE_TRY(deps_.replay.SetKey(base, key, std::nullopt));
+    QUORATE_TRY(key.starts_with(txn::kLfsCopyPrefix) ? Ok() : Remove(base, key));
   }
   return Ok();
+}
+
+// The two keys of a file may be in different entries. The record goes first and comes last, so it never lacks its bytes.
+Status LfsRestore::Remove(const txn::CommittedChange& change, const std::string& key) {
+  QUORATE_TRY(deps_.replay.SetKey(change, key, std::nullopt));
+  const std::optional<Sha256Digest> id = txn::IdOfLfsFileKey(key);
+  return id ? deps_.replay.SetKey(change, txn::LfsCopyKey(*id), std::nullopt) : Ok();
 }
 
 Status LfsRestore::Move(const Segment& segment, const txn::CommittedChange& change,
@@ -74,16 +86,21 @@ Status LfsRestore::Move(const Segment& segment, const txn::CommittedChange& chan
       move.after ? std::optional(QUORATE_TRY(txn::ParseLfsFile(move.key, *move.after)))
                  : std::nullopt;
   if (!file || IsPurgedLfsFile(deps_.archived, *file)) {
-    QUORATE_TRY(replay.SetKey(change, move.key, std::nullopt));
+    QUORATE_TRY(Remove(change, move.key));
     return file ? replay.SetKey(change, LostKeyOf(*id), std::string(kWerePurged)) : Ok();
   }
   if (replay.keys().contains(move.key)) {
     return replay.SetKey(change, move.key, move.after);
   }
   // Another segment may have brought a file to the archive that this one lacks.
-  Result<Bytes> bytes = Fetch(*file);
+  Result<Fetched> bytes = Fetch(*file);
   if (bytes) {
-    return replay.SetKey(change, move.key, move.after, *std::move(bytes));
+    if (bytes->copy.hold != nullptr) {
+      holds_.push_back(bytes->copy.hold);
+    }
+    QUORATE_TRY(
+        replay.SetKey(change, txn::LfsCopyKey(*id), txn::EncodeLfsCopy(bytes->copy.number)));
+    return replay.SetKey(change, move.key, move.after, std::move(bytes->bytes));
   }
   if (bytes.error().code() != Code::kCorruption) {
     return bytes.error();
@@ -96,12 +113,12 @@ Status LfsRestore::Move(const Segment& segment, const txn::CommittedChange& chan
 }
 
 // Nearly every file has its first copy, so the folder is listed only if that fails.
-Result<LfsRestore::Bytes> LfsRestore::Fetch(const txn::LfsFile& file) {
+Result<LfsRestore::Fetched> LfsRestore::Fetch(const txn::LfsFile& file) {
   if (Result<Bytes> linked = LinkFromOrigin(file)) {
-    return linked;
+    return Fetched{.bytes = *std::move(linked)};
   }
   const LfsCopy first{.stem = deps_.files.StemOf(file.id)};
-  Result<Bytes> bytes = Receive(file, first);
+  Result<Fetched> bytes = Receive(file, first);
   if (bytes || bytes.error().code() != Code::kCorruption) {
     return bytes;
   }
@@ -109,7 +126,7 @@ Result<LfsRestore::Bytes> LfsRestore::Fetch(const txn::LfsFile& file) {
     if (copy.stem != first.stem || copy.number == first.number) {
       continue;
     }
-    if (Result<Bytes> other = Receive(file, copy);
+    if (Result<Fetched> other = Receive(file, copy);
         other || other.error().code() != Code::kCorruption) {
       return other;
     }
@@ -119,7 +136,7 @@ Result<LfsRestore::Bytes> LfsRestore::Fetch(const txn::LfsFile& file) {
 
 Result<LfsRestore::Bytes> LfsRestore::LinkFromOrigin(const txn::LfsFile& file) const {
   if (deps_.options.origin == nullptr ||
-      !QUORATE_TRY(txn::FindLfsFile(
+      !QUORATE_TRY(txn::KeepsLfsBytes(
           QUORATE_TRY(deps_.options.origin->transactions().LocalSnapshot()), file.id))) {
     return Error(Code::kNotFound, "no origin has the file");
   }
@@ -129,7 +146,23 @@ Result<LfsRestore::Bytes> LfsRestore::LinkFromOrigin(const txn::LfsFile& file) c
   return store.Adopt(file.id, file.size);
 }
 
-Result<LfsRestore::Bytes> LfsRestore::Receive(const txn::LfsFile& file, const LfsCopy& copy) {
+Result<LfsRestore::Fetched> LfsRestore::Receive(const txn::LfsFile& file, const LfsCopy& copy) {
+  const auto produce = [&](const ArchiveFiles::Append& append) {
+    return deps_.files.Read(copy.path(), [&](std::string_view piece) -> Status {
+      QUORATE_TRY(deps_.options.pace(piece.size()));
+      return append(piece);
+    });
+  };
+  if (deps_.options.write_to_bucket) {
+    if (BucketCopy stored = QUORATE_TRY(deps_.options.write_to_bucket(file, produce));
+        stored.number != 0) {
+      return Fetched{.copy = std::move(stored)};
+    }
+  }
+  return Fetched{.bytes = QUORATE_TRY(ReceiveOnDisk(file, copy))};
+}
+
+Result<LfsRestore::Bytes> LfsRestore::ReceiveOnDisk(const txn::LfsFile& file, const LfsCopy& copy) {
   // A refusal of the bytes is damage of the copy. A full disk is not.
   const auto validated = [&copy](const Error& error) {
     return error.code() == Code::kInvalidArgument ? Damaged(copy.path(), "its bytes have changed")

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
@@ -46,15 +48,24 @@ class LfsRestore {
 
  private:
   using Bytes = std::unique_ptr<objects::QuarantinedPack>;
+  // A file has either bytes for the replicas, or a copy in the bucket.
+  struct Fetched {
+    Bytes bytes{};
+    BucketCopy copy{};
+  };
 
   Status RemoveOthers(const txn::CommittedChange& base);
+  Status Remove(const txn::CommittedChange& change, const std::string& key);
   Status Move(const Segment& segment, const txn::CommittedChange& change,
               const txn::CommittedChange::LfsMove& move);
-  Result<Bytes> Fetch(const txn::LfsFile& file);
+  Result<Fetched> Fetch(const txn::LfsFile& file);
   Result<Bytes> LinkFromOrigin(const txn::LfsFile& file) const;
-  Result<Bytes> Receive(const txn::LfsFile& file, const LfsCopy& copy);
+  Result<Fetched> Receive(const txn::LfsFile& file, const LfsCopy& copy);
+  Result<Bytes> ReceiveOnDisk(const txn::LfsFile& file, const LfsCopy& copy);
 
   const Deps deps_;
+  std::vector<std::shared_ptr<const void>>
+      holds_;  // For the copies whose entries may be uncommitted.
 };
 
 }  // namespace quorate::archive

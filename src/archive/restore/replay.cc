@@ -117,7 +117,8 @@ Status Replay::Load() {
   for (const txn::Consumer& consumer : QUORATE_TRY(txn::ListConsumers(snapshot, id))) {
     options_.consumers.erase(consumer.name);
   }
-  for (const std::string_view prefix : {txn::kLfsKeyPrefix, kLostKeys, kLackingKeys}) {
+  for (const std::string_view prefix :
+       {txn::kLfsKeyPrefix, txn::kLfsCopyPrefix, kLostKeys, kLackingKeys}) {
     QUORATE_TRY(snapshot.ForEachKey(prefix, [this](std::string_view key, std::string_view value) {
       keys_.emplace(key, value);
       return true;

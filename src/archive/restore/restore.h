@@ -13,6 +13,7 @@
 
 #include "archive/contents/contents.h"
 #include "archive/format/archive_files.h"
+#include "archive/format/bucket_access.h"
 #include "archive/restore/state_digest.h"
 #include "base/result.h"
 #include "cluster/membership.h"
@@ -62,6 +63,8 @@ struct RestoreOptions {
   // Runs before each piece of a pack or LFS file is written. It may wait, and its error ends the
   // restore.
   std::function<Status(std::size_t bytes)> pace = [](std::size_t) { return Ok(); };
+  // If it is set, LFS files go there without passing the disks.
+  WriteToBucket write_to_bucket{};
 };
 
 // The first change after the moment, as `repo log` shows it.

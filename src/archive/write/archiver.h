@@ -28,6 +28,7 @@
 #include "archive/contents/identity.h"
 #include "archive/contents/positions.h"
 #include "archive/format/archive_files.h"
+#include "archive/format/bucket_access.h"
 #include "archive/restore/test_restore.h"
 #include "archive/write/expiry_job.h"
 #include "archive/write/listed_partitions.h"
@@ -67,6 +68,7 @@ class Archiver {
     // Stop() requests this stop. Files that may hang must be opened with its token, so that the
     // archiver never takes a cancelled call for a failure of the target.
     std::stop_source cancelled{};
+    ReadFromBucket read_from_bucket{};
   };
   // `keep` is the retention time. If it is 0, nothing is ever deleted.
   Archiver(ArchiveFiles files, std::chrono::seconds keep, const Deps& deps);

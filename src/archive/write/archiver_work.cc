@@ -276,7 +276,8 @@ Result<Archiver::Next> Archiver::Write(const Handle& repository, cluster::Stored
                                    .repository = *repository,
                                    .stored = stored,
                                    .now_unix_micros = now,
-                                   .cancelled = cancelled_.get_token()});
+                                   .cancelled = cancelled_.get_token(),
+                                   .read_from_bucket = deps_.read_from_bucket});
     if (work.urgent == 0 && Now() < work.due_since + kOriginFirstSeconds &&
         QUORATE_TRY(writer.WaitsForOrigin(archived_state))) {
       return Next::kLater;
@@ -373,7 +374,8 @@ Status Archiver::BeginHousekeeping(const Handle& repository,
                                    .repository = *repository,
                                    .stored = stored,
                                    .now_unix_micros = now_unix_micros,
-                                   .cancelled = cancelled_.get_token()});
+                                   .cancelled = cancelled_.get_token(),
+                                   .read_from_bucket = deps_.read_from_bucket});
     const Status done = CatchExceptions(
         [&] { return bases ? writer.WriteBase(last) : writer.MergeSegments(last); });
     if (done && bases) {

@@ -85,8 +85,9 @@ Result<bool> LfsWriter::Store(const Sha256Digest& id, const LfsCopy& copy) const
     return false;
   }
   Status sent = Send(id, copy);
+  // The file may have moved to a bucket during the first attempt.
   if (!sent && sent.error().code() == Code::kCorruption && QUORATE_TRY(IsRecorded(id)) &&
-      deps_.repository.RepairLfsFile(id)) {
+      (QUORATE_TRY(FindRecord(id)).is_in_bucket() || deps_.repository.RepairLfsFile(id))) {
     sent = Send(id, copy);
   }
   if (!sent && QUORATE_TRY(IsRecorded(id))) {
@@ -105,10 +106,16 @@ Status LfsWriter::Send(const Sha256Digest& id, const LfsCopy& copy) const {
             "replica, and `quorate repo purge` gives it up",
             id.ToHex(), why));
   };
-  const auto estimate = [&]() -> Result<std::uint64_t> {
-    const txn::Snapshot now = QUORATE_TRY(deps_.repository.transactions().LocalSnapshot());
-    return QUORATE_TRY(txn::FindLfsFile(now, id)).value_or(txn::LfsFile()).size;
-  };
+  const txn::LfsFile file = QUORATE_TRY(FindRecord(id));
+  const auto estimate = [&file]() -> Result<std::uint64_t> { return file.size; };
+  if (file.is_in_bucket()) {
+    if (!deps_.read_from_bucket) {
+      return Error(Code::kUnavailable, "an LFS file is in a bucket that this node does not know");
+    }
+    return deps_.files.WriteLarge(copy.path(), estimate, [&](const ArchiveFiles::Append& append) {
+      return deps_.read_from_bucket(file, append);
+    });
+  }
   return deps_.files.WriteLarge(
       copy.path(), estimate, [&](const ArchiveFiles::Append& append) -> Status {
         Sha256Hasher hasher;
@@ -127,6 +134,12 @@ Status LfsWriter::Send(const Sha256Digest& id, const LfsCopy& copy) const {
         }
         return Error(Code::kCancelled, "archiving was cancelled");
       });
+}
+
+// Returns an empty record if there is none.
+Result<txn::LfsFile> LfsWriter::FindRecord(const Sha256Digest& id) const {
+  const txn::Snapshot now = QUORATE_TRY(deps_.repository.transactions().LocalSnapshot());
+  return QUORATE_TRY(txn::FindLfsFile(now, id)).value_or(txn::LfsFile());
 }
 
 Result<bool> LfsWriter::IsRecorded(const Sha256Digest& id) const {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "archive/format/archive_files.h"
+#include "archive/format/bucket_access.h"
 #include "archive/format/lfs_copies.h"
 #include "archive/format/segment.h"
 #include "base/digest.h"
@@ -28,6 +29,7 @@ class LfsWriter {
     std::stop_token cancelled;
     // If false, an existing copy counts as intact without being read.
     bool hashes_copies = false;
+    ReadFromBucket read_from_bucket{};
   };
   explicit LfsWriter(Deps deps) : deps_(std::move(deps)) {}
 
@@ -42,6 +44,7 @@ class LfsWriter {
                          const std::set<std::string>& marked) const;
   Result<bool> Store(const Sha256Digest& id, const LfsCopy& copy) const;
   Status Send(const Sha256Digest& id, const LfsCopy& copy) const;
+  Result<txn::LfsFile> FindRecord(const Sha256Digest& id) const;
   Result<bool> IsRecorded(const Sha256Digest& id) const;
 
   const Deps deps_;

@@ -63,7 +63,8 @@ Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_tok
 
 Result<Lsn> Renew(ArchiveFiles& files, const cluster::Metadata& metadata,
                   cluster::RepositoryManager& repositories, cluster::Repository& repository,
-                  std::chrono::microseconds now, const std::stop_token& cancelled) {
+                  std::chrono::microseconds now, const std::stop_token& cancelled,
+                  const ReadFromBucket& read_from_bucket) {
   const std::string id = QUORATE_TRY(files.ReadId());
   const txn::Snapshot meta = QUORATE_TRY(txn::AwaitSnapshot(metadata.meta, cancelled));
   const std::optional<WriterConflict> writer_conflict =
@@ -93,7 +94,8 @@ Result<Lsn> Renew(ArchiveFiles& files, const cluster::Metadata& metadata,
                                  .now_unix_micros = now.count(),
                                  .cancelled = cancelled,
                                  .shares = false,
-                                 .hashes_lfs_copies = true});
+                                 .hashes_lfs_copies = true,
+                                 .read_from_bucket = read_from_bucket});
   // A base lies where a segment ends.
   while (QUORATE_TRY(stored.snapshot.FindChangeAfter(stored.id, archived_state.archived()))) {
     QUORATE_TRY(writer.Append(archived_state));

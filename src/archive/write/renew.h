@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "archive/format/archive_files.h"
+#include "archive/format/bucket_access.h"
 #include "base/ids.h"
 #include "base/result.h"
 #include "cluster/metadata.h"
@@ -21,7 +22,8 @@ namespace quorate::archive {
 // REQUIRES: `files` is the cluster's archive.
 Result<Lsn> Renew(ArchiveFiles& files, const cluster::Metadata& metadata,
                   cluster::RepositoryManager& repositories, cluster::Repository& repository,
-                  std::chrono::microseconds now, const std::stop_token& cancelled);
+                  std::chrono::microseconds now, const std::stop_token& cancelled,
+                  const ReadFromBucket& read_from_bucket = {});
 
 // A timeline begins with a change. For a repository that has none, this adds a setting and removes it again. Blocks.
 Status CommitNeutralChanges(cluster::Repository& repository, const std::stop_token& cancelled);

@@ -233,7 +233,8 @@ Result<Tip> RepositoryWriter::Write(Draft draft, SegmentName::Kind kind, const T
   const LfsWriter lfs({.files = deps_.files,
                        .repository = deps_.repository,
                        .cancelled = deps_.cancelled,
-                       .hashes_copies = deps_.hashes_lfs_copies});
+                       .hashes_copies = deps_.hashes_lfs_copies,
+                       .read_from_bucket = deps_.read_from_bucket});
   QUORATE_TRY(lfs.Write(segment, NameBeside(name, SegmentName::Kind::kClaim)));
   std::vector<git::ObjectId> archived = QUORATE_TRY(FindArchived(draft, before));
   // Most branches begin at the default branch. Without it, the pack may repeat the whole history.

@@ -13,6 +13,7 @@
 
 #include "archive/contents/archived_state.h"
 #include "archive/format/archive_files.h"
+#include "archive/format/bucket_access.h"
 #include "archive/format/segment.h"
 #include "base/result.h"
 #include "cluster/metadata.h"
@@ -38,6 +39,7 @@ class RepositoryWriter {
     // If true, existing LFS copies are hashed, and damaged ones are written again.
     bool hashes_lfs_copies = false;
     std::size_t segment_changes_max = 10'000;
+    ReadFromBucket read_from_bucket{};
   };
   explicit RepositoryWriter(Deps deps);
 

@@ -13,6 +13,7 @@
 #include "cli/common/long_lists.h"
 #include "cli/common/terminal.h"
 #include "cli/integrations/mirror_commands.h"
+#include "cli/lfs/bucket_commands.h"
 
 namespace quorate::cli {
 namespace {
@@ -268,6 +269,9 @@ Status ClusterStatus(ApiClient& client, bool json, bool all) {
   fmt::print("{}", DescribeScrubbing(document, std::chrono::system_clock::now()));
   if (document.contains("mirrors")) {
     PrintMirrorSummary(document.at("mirrors"));
+  }
+  if (document.contains("lfs_bucket")) {
+    PrintLfsBucketSummary(client);
   }
   if (const auto archive = document.find("archive"); archive != document.end()) {
     Print("\n{}\n", DescribeArchive(*archive));

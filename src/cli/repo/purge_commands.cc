@@ -88,6 +88,18 @@ void PrintArchivedCopy(const Json& result) {
   }
 }
 
+void PrintBucketVersions(const Json& result) {
+  const Json& bucket = MemberOf(result, "lfs_bucket");
+  if (const Json& keeps = MemberOf(bucket, "keeps_versions");
+      MemberOf(bucket, "erased") == true && keeps != false) {
+    Print(
+        "{}, so a deleted LFS file stays there until a lifecycle rule for noncurrent versions "
+        "removes it. Object lock can delay that\n",
+        keeps.is_null() ? "the LFS bucket may keep older versions"
+                        : "the LFS bucket keeps older versions");
+  }
+}
+
 // Fails unless the purge with this result has erased the objects on all nodes.
 Status CheckIsErased(const Json& result) {
   if (!result.value("reached", Json::array()).empty()) {
@@ -102,6 +114,11 @@ Status CheckIsErased(const Json& result) {
                              "they are back, and running pushes and repairs have ended. The "
                              "server's log has the reason",
                              fmt::join(missed, ", ")));
+  }
+  if (MemberOf(MemberOf(result, "lfs_bucket"), "erased") == false) {
+    return Error(Code::kUnavailable,
+                 "the LFS bucket or a cache may still have the bytes. Repeat the command when the "
+                 "bucket and all nodes answer. The server's log has the reason");
   }
   return Ok();
 }
@@ -202,6 +219,7 @@ Status RepoPurge(ApiClient& client, const PurgeArguments& arguments) {
   if (!arguments.json && is_removed) {
     PrintPurged(result, arguments.name);
     PrintSetAside(result);
+    PrintBucketVersions(result);
     PrintArchivedCopy(result);
   } else if (!arguments.json) {
     PrintReached(result);

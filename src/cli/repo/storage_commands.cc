@@ -153,7 +153,9 @@ Status RepoGc(ApiClient& client, const std::string& name, const std::string& pru
 
 Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
   const Json result = QUORATE_TRY(RunJob(client, name, "fsck", json));
-  const auto damages = result.value("damages", std::uint64_t{0});
+  const Json& bucket = MemberOf(result, "lfs_bucket");
+  const std::uint64_t in_bucket = bucket.is_null() ? 0 : NumberOf(bucket, "damaged");
+  const std::uint64_t damages = NumberOf(result, "damages") - in_bucket;
   if (json) {
     PrintJson(result);
   } else {
@@ -179,6 +181,9 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
     if (damages > list.size()) {
       Print("and {} more\n", damages - list.size());
     }
+    for (const Json& id : MemberOf(bucket, "damaged_list")) {
+      Print("missing or damaged in the bucket: LFS file {}\n", id.get<std::string>());
+    }
     PrintLfsCheck(result, name);
     if (result.contains("incomplete")) {
       Print("not everything was checked: {}\n", result.value("incomplete", ""));
@@ -195,6 +200,19 @@ Status RepoFsck(ApiClient& client, const std::string& name, bool json) {
     return Error(Code::kCorruption,
                  fmt::format("{} is damaged: {}. {}", name, Count(result, "damages", "finding"),
                              AdviseOnDamage(nodes)));
+  }
+  if (in_bucket > 0) {
+    return Error(
+        Code::kCorruption,
+        fmt::format("the bucket lacks intact copies of {} of {}. The nodes repair them from a "
+                    "cache or the archive. Otherwise run `git lfs push --all` in a clone",
+                    Count(bucket, "damaged", "LFS file"), name));
+  }
+  if (MemberOf(bucket, "checked") == false) {
+    return Error(Code::kUnavailable,
+                 fmt::format("the LFS files of {} were not checked, because the bucket cannot be "
+                             "read. The server's log has the reason",
+                             name));
   }
   if (!json && nodes.unchecked.empty()) {
     Print("{} is whole: {} with {}\n", name, Count(result, "packs", "pack"),

@@ -114,7 +114,7 @@ struct DiskDescription {
 };
 
 // ProbeTopic lists the subjects on which one node may query the server programs of all nodes.
-enum class ProbeTopic : std::uint8_t { kGitLab, kUsage, kMirrors, kUserTraces };
+enum class ProbeTopic : std::uint8_t { kGitLab, kUsage, kMirrors, kUserTraces, kLfsBucket };
 
 // A Handicap is a reason why other nodes would lead better than this one, although it works
 // (liveness/handicap_judge.h).

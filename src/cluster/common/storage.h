@@ -62,6 +62,8 @@ struct PruneOptions {
   // A purge names LFS files here, as it names objects in `named`. Only these files are removed,
   // unless a reference reaches a pointer to one.
   std::vector<Sha256Digest> named_lfs_files{};
+  // Those of `named_lfs_files` that a bucket has lost. No pointer keeps them.
+  std::vector<Sha256Digest> lost_lfs_files{};
   // See ForkOptions::is_complete. If this is false, a fork without references keeps all objects.
   bool fork_is_complete = false;
   // If true, LFS files to which the repository has no pointer at all are removed too. Otherwise

@@ -16,11 +16,12 @@ struct UnsafeOptions {
   bool drop_wanted_objects = false;       // Removes objects although a push has come to need them.
   bool prune_needed_lfs_files = false;    // Removes LFS files although a blob points to them.
   bool sweep_recorded_lfs_files = false;  // Removes the bytes of LFS files that have a record.
-  bool keep_old_directory = false;        // A node continues with a catalog that cannot catch up.
-  bool accept_old_disks = false;          // Accepts a node that has forgotten writes.
-  bool ignore_addresses = false;          // Looks for nodes only where the catalog lists them.
-  bool lead_when_unwell = false;  // A node leads with a slow or full disk, or with a wrong clock.
-  bool never_rest = false;        // A replica stores entries on a full disk.
+  bool overlook_lfs_names = false;  // The collector of the LFS bucket finds no name of a copy.
+  bool keep_old_directory = false;  // A node continues with a catalog that cannot catch up.
+  bool accept_old_disks = false;    // Accepts a node that has forgotten writes.
+  bool ignore_addresses = false;    // Looks for nodes only where the catalog lists them.
+  bool lead_when_unwell = false;    // A node leads with a slow or full disk, or with a wrong clock.
+  bool never_rest = false;          // A replica stores entries on a full disk.
   // A replica stores no entries on a full disk, even if the group needs them stored.
   bool always_rest = false;
   bool forget_left_behind = false;  // Wakes no group for a member that lacks entries.

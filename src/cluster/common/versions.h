@@ -20,6 +20,7 @@ inline constexpr std::uint32_t kVersionOfSigners     = 7;  // pushRule.signed = 
 inline constexpr std::uint32_t kVersionOfNarrowTokens = 7;  // Tokens with patterns of references; signing keys.
 inline constexpr std::uint32_t kVersionOfEventFeed   = 7;  // Stamped keys, and the events in them.
 inline constexpr std::uint32_t kVersionOfCreations   = 7;  // The catalog has the time and the id of a creation.
+inline constexpr std::uint32_t kVersionOfLfsBucket   = 7;  // Replicas drop the bytes of LFS files that a bucket has.
 // clang-format on
 
 // `quorate cluster status` lists each Protection as waiting until the cluster version has risen to

@@ -18,7 +18,9 @@ Result<ReplicaSize> MeasureReplica(env::FileSystem& files, const std::string& ob
   };
   const std::string root = std::filesystem::path(objects).parent_path().string() + "/";
   QUORATE_TRY(txn::ForEachLfsFile(state, [&](const txn::LfsFile& file) {
-    add(root + objects::NameOfLfsFile(file.id), file.size);
+    if (!file.is_in_bucket()) {
+      add(root + objects::NameOfLfsFile(file.id), file.size);
+    }
     return Ok();
   }));
   const std::string packs = objects + "/pack/";

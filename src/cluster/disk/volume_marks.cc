@@ -87,11 +87,11 @@ Result<bool> NeedsFolder(StorageId storage_id, const kv::Store& store) {
     return true;
   }
   bool has_lfs_file = false;
-  QUORATE_TRY(
-      state.ForEachKey(txn::kLfsFilePrefix, [&has_lfs_file](std::string_view, std::string_view) {
-        has_lfs_file = true;
-        return false;
-      }));
+  QUORATE_TRY(state.ForEachKey(txn::kLfsFilePrefix, [&](std::string_view key, std::string_view) {
+    const auto keeps = txn::KeepsLfsBytes(state, txn::IdOfLfsFileKey(key).value_or(Sha256Digest()));
+    has_lfs_file = keeps && *keeps;
+    return !has_lfs_file;
+  }));
   return has_lfs_file && QUORATE_TRY(state.LfsVersion()) <= durable;
 }
 

@@ -35,10 +35,16 @@ void LogRepair(env::Logger& logger, PartitionId partition, const Sha256Digest& i
               {{"partition", partition.value}, {"file", id.ToHex()}, {"from", from.value}});
 }
 
-bool HasRecordNow(const Sha256Digest& id, txn::TransactionManager& transactions) {
+bool IsInBucketNow(const Sha256Digest& id, txn::TransactionManager& transactions) {
   const Result<txn::Snapshot> now = transactions.LocalSnapshot();
   const auto record = now ? txn::FindLfsFile(*now, id) : now.error();
-  return record && *record;
+  return record && *record && (*record)->is_in_bucket();
+}
+
+bool KeepsBytesNow(const Sha256Digest& id, txn::TransactionManager& transactions) {
+  const Result<txn::Snapshot> now = transactions.LocalSnapshot();
+  const auto keeps = now ? txn::KeepsLfsBytes(*now, id) : now.error();
+  return keeps && *keeps;
 }
 
 }  // namespace
@@ -83,12 +89,16 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
 }
 
 Status Partition::RepairLfsFile(const Sha256Digest& id) {
+  const Error moved(Code::kUnavailable, "the LFS file has moved to the bucket; try again");
+  if (IsInBucketNow(id, *transactions_)) {
+    return moved;
+  }
   objects::DoubtLfsFile(objects_->lfs().PathOf(id));
   const objects::NamedPack file = RecordedLfsFile(id, *transactions_);
   // A file from another node would be a second one on this disk, and a copy of a relative might link that one.
   const auto link = [&]() -> Result<bool> {
     const objects::LfsStore::Hold hold = objects_->lfs().HoldOne(id);
-    return HasRecordNow(id, *transactions_) &&
+    return KeepsBytesNow(id, *transactions_) &&
            QUORATE_TRY(objects_->lfs().RepairFrom(options_.list_relatives(), id, stopping(),
                                                   [&] { return CheckSpaceToCopy(file); }));
   };
@@ -106,7 +116,7 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
   const txn::TransactionManager::Members members = transactions_->members();
   const auto report = [&](Error failure) {
     // A purge does not wait for the readers of the file.
-    if (HasRecordNow(id, *transactions_)) {
+    if (KeepsBytesNow(id, *transactions_)) {
       Report(Finding::kLostLfsFile, failure.message());
     }
     return failure;
@@ -135,6 +145,9 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
   if (!stored) {
     return report(stored.error());
   }
+  if (IsInBucketNow(id, *transactions_)) {  // The others have dropped it meanwhile.
+    return moved;
+  }
   objects_->lfs().NoteLost(id);
   return report(Error(
       Code::kCorruption,
@@ -149,7 +162,8 @@ Status Partition::EnsureLfsFile(const Sha256Digest& id, const std::stop_token& c
                : Ok();
   };
   Status checked = objects_->lfs().Check(id, proceed);
-  return !checked && checked.error().code() == Code::kCorruption ? RepairLfsFile(id) : checked;
+  checked = !checked && checked.error().code() == Code::kCorruption ? RepairLfsFile(id) : checked;
+  return IsInBucketNow(id, *transactions_) ? Ok() : checked;
 }
 
 Status Partition::SpreadLfsFile(const Sha256Digest& id) {
@@ -181,7 +195,7 @@ Status Partition::SweepLfsFiles() {
       {.settled = std::min(snapshot.lsn(), QUORATE_TRY(snapshot.ObjectsDurable())),
        .now = env_.clock.Monotonic(),
        .is_recorded = [&](const Sha256Digest& id) -> Result<bool> {
-         return QUORATE_TRY(txn::FindLfsFile(snapshot, id)).has_value() &&
+         return QUORATE_TRY(txn::KeepsLfsBytes(snapshot, id)) &&
                 !QUORATE_INJECTED(injected_bugs, sweep_recorded_lfs_files);
        },
        .sync_state = [this]() -> Status {

@@ -105,10 +105,12 @@ Result<txn::Snapshot> BeginPrune(txn::TransactionManager& transactions,
 
 // A file that no replica has intact serves no reference, and its record stops the archive and forks. So
 // its pointers do not keep it from a purge.
-Status OverlookLostLfsFiles(Partition& partition, const std::stop_token& cancelled,
-                            PruneReport& report) {
+Status OverlookLostLfsFiles(Partition& partition, const PruneOptions& options,
+                            const std::stop_token& cancelled, PruneReport& report) {
   for (const auto& [blob, file] : report.reached_pointers) {
-    const Status intact = partition.EnsureLfsFile(file, cancelled);
+    const Status intact = std::ranges::contains(options.lost_lfs_files, file)
+                              ? Error(Code::kCorruption, "the bucket has lost it")
+                              : partition.EnsureLfsFile(file, cancelled);
     if (cancelled.stop_requested()) {
       return Error(Code::kCancelled, "the purge was stopped");
     }
@@ -265,7 +267,7 @@ Result<PruneReport> Partition::PlanLfsPurge(const PruneOptions& options,
     PruneReport report;
     QUORATE_TRY(
         FindReachedLfsFiles(*transactions_, *objects_, options.named_lfs_files, cancelled, report));
-    QUORATE_TRY(OverlookLostLfsFiles(*this, cancelled, report));
+    QUORATE_TRY(OverlookLostLfsFiles(*this, options, cancelled, report));
     objects::Removal removal = QUORATE_TRY(FindUnreachedLfsFiles(*transactions_, options, report));
     const auto still_holds = [&] { return transactions_->status().applied == planned_at; };
     if (!report.still_reached.empty() ||

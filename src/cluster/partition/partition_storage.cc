@@ -37,8 +37,9 @@ void Partition::RecordRepackTried() {
 // The answer is read last, because AnswerUpkeepRequests() writes it first.
 bool Partition::awaits_upkeep() const {
   const UpkeepRequests requests = upkeep_requests();
-  const bool shares = objects_ != nullptr && objects_->lfs().needs_sharing();
-  return shares || repacking_ || requests.is_new || requests.drop > drop_seen_.load() ||
+  const bool has_lfs_work =
+      objects_ != nullptr && (objects_->lfs().needs_sharing() || objects_->lfs().awaits_removal());
+  return has_lfs_work || repacking_ || requests.is_new || requests.drop > drop_seen_.load() ||
          stays_for_upkeep_;
 }
 

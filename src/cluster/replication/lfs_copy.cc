@@ -1,6 +1,7 @@
 #include "cluster/replication/lfs_copy.h"
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,13 @@ Result<std::string> PieceOrCorruption(Result<std::string> piece) {
              : Error(Code::kCorruption, piece.error().message());
 }
 
+Status ForEachFileOnDisk(const txn::Snapshot& state,
+                         const std::function<Status(const txn::LfsFile&)>& visit) {
+  return txn::ForEachLfsFile(state, [&visit](const txn::LfsFile& file) {
+    return file.is_in_bucket() ? Ok() : visit(file);
+  });
+}
+
 class LfsCopier {
  public:
   LfsCopier(const CopyRequest& request, CheckpointClient& source, const LfsCopyDeps& deps)
@@ -32,7 +40,7 @@ class LfsCopier {
   Result<std::uint64_t> Run(const txn::Snapshot& copied) {
     const bool has_old = request_.old != nullptr && request_.old->has_objects();
     // Links come first, so that one sync of the journal covers many.
-    QUORATE_TRY(txn::ForEachLfsFile(copied, [&](const txn::LfsFile& file) {
+    QUORATE_TRY(ForEachFileOnDisk(copied, [&](const txn::LfsFile& file) {
       all_ += file.size;
       const bool is_linked = has_old && deps_.to.Link(request_.old->objects().lfs(), file.id);
       if (!is_linked) {
@@ -41,13 +49,13 @@ class LfsCopier {
       return CheckCancelled();
     }));
     // What is not done yet counts as needing space, so the files that are here come before any transfer.
-    QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) {
+    QUORATE_TRY(ForEachFileOnDisk(copied, [this](const txn::LfsFile& file) {
       if (!IsHere(file)) {
         return Ok();
       }
       return deps_.to.Adopt(file.id, file.size) ? Report(done_ += file.size) : AddMissing(file);
     }));
-    QUORATE_TRY(txn::ForEachLfsFile(copied, [this](const txn::LfsFile& file) {
+    QUORATE_TRY(ForEachFileOnDisk(copied, [this](const txn::LfsFile& file) {
       return IsHere(file) ? Ok() : AddMissing(file);
     }));
     QUORATE_TRY(CopyMissing());

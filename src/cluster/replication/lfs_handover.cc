@@ -24,7 +24,7 @@ constexpr std::chrono::seconds kHandoverStepTimeout(30);
 // With a new snapshot each time, because purged bytes stay on the disk while one is held.
 Result<bool> RecordsLfsFile(Partition& partition, const Sha256Digest& id) {
   const txn::Snapshot snapshot = QUORATE_TRY(partition.transactions().LocalSnapshot());
-  return QUORATE_TRY(txn::FindLfsFile(snapshot, id)).has_value();
+  return txn::KeepsLfsBytes(snapshot, id);
 }
 
 }  // namespace

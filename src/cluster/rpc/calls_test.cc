@@ -75,6 +75,7 @@ const std::map<std::string_view, std::string_view>& PinnedNames() {
       {"found/2", kBootstrapGroup},
       {"give-up-replica/1", kGiveUpReplica},
       {"find-user-traces/1", kFindUserTraces},
+      {"ask-lfs-bucket/1", kAskLfsBucket},
       {"health/2", kReportHealth},
       {"init/1", kInit},
       {"join", kJoin},

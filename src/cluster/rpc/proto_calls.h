@@ -73,6 +73,7 @@ inline constexpr std::string_view kProbeProcess = "probe-process/1";
 inline constexpr std::string_view kDescribeUsage = "describe-usage/1";
 inline constexpr std::string_view kRunMirrors = "run-mirrors/1";
 inline constexpr std::string_view kFindUserTraces = "find-user-traces/1";
+inline constexpr std::string_view kAskLfsBucket = "ask-lfs-bucket/1";
 
 // A leader sends a PartitionRequest to the node of a replica that it is about to remove. Answer:
 // ReleaseResponse.

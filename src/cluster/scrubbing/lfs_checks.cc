@@ -70,7 +70,8 @@ Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
     if (env::IsShortage(checked)) {
       return checked.error();
     }
-    if (checked || !QUORATE_TRY(HasLfsFileNow(repository, ids[i]))) {
+    if (checked || !QUORATE_TRY(txn::KeepsLfsBytes(
+                       QUORATE_TRY(repository.transactions().LocalSnapshot()), ids[i]))) {
       continue;
     }
     const Status repaired = repository.RepairLfsFile(ids[i]);

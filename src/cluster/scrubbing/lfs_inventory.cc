@@ -59,6 +59,10 @@ Result<std::size_t> LfsInventory::CompareNextRange(Partition& partition, int& ra
   QUORATE_TRY(snapshot.ForEachKey(prefix, [&](std::string_view key, std::string_view value) {
     const Result<txn::LfsFile> file = txn::ParseLfsFile(key, value);
     compared = file ? CompareWithRecord(*file, lfs, files_) : Status(file.error());
+    if (!compared && file) {
+      const Result<bool> keeps = txn::KeepsLfsBytes(snapshot, file->id);
+      compared = keeps && !*keeps ? Ok() : compared;
+    }
     ++files;
     return compared.has_value();
   }));

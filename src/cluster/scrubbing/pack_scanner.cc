@@ -259,8 +259,10 @@ void PackScanner::Remember(const std::string& path, bool intact) {
 Status PackScanner::ListNextLfsFiles() {
   const std::string prefix = fmt::format("{}{:02x}", txn::kLfsFilePrefix, --lfs_ranges_left_);
   const txn::Snapshot snapshot = QUORATE_TRY(txn::Snapshot::Take(storage_id_, deps_.store));
-  return snapshot.ForEachKey(prefix, [this](std::string_view key, std::string_view) {
-    if (const auto id = txn::IdOfLfsFileKey(key)) {
+  return snapshot.ForEachKey(prefix, [&](std::string_view key, std::string_view) {
+    const auto id = txn::IdOfLfsFileKey(key);
+    if (const Result<bool> keeps = id ? txn::KeepsLfsBytes(snapshot, *id) : false;
+        !keeps || *keeps) {
       lfs_files_.push_back(*id);
     }
     return true;
@@ -298,9 +300,9 @@ Result<std::uint64_t> PackScanner::ReadLfsPiece() {
 
 void PackScanner::EndLfsFile(const std::string& path, const Result<bool>& intact) {
   if (!intact || !*intact) {
-    // It may have been pruned since it was listed.
+    // It may have been pruned or moved to a bucket since it was listed.
     const Result<txn::Snapshot> now = txn::Snapshot::Take(storage_id_, deps_.store);
-    const auto file = now ? txn::FindLfsFile(*now, lfs_files_.front()) : now.error();
+    const auto file = now ? txn::KeepsLfsBytes(*now, lfs_files_.front()) : now.error();
     if (intact && (!file || *file)) {
       objects::DoubtLfsFile(path);
       deps_.on_damaged_lfs_file(storage_id_,

@@ -15,6 +15,7 @@
 #include "http/api/mirror_api.h"
 #include "http/common/json_request.h"
 #include "http/transport/uri.h"
+#include "offload/lfs_bucket.h"
 
 namespace quorate::http {
 namespace {
@@ -236,6 +237,10 @@ Result<Json> ShowCluster(Request& request) {
   health::AddConditions(cluster, conditions, json);
   if (judges) {
     json["health"] = health::DescribeVerdict(cluster, conditions);
+  }
+  if (const offload::LfsBucket* const bucket = request.services.deps.lfs_bucket;
+      bucket != nullptr && !bucket->target().empty()) {
+    json["lfs_bucket"] = bucket->target();
   }
   if (Json mirrors = has_mirrors ? SummarizeMirrors(request) : Json(); !mirrors.is_null()) {
     json["mirrors"] = std::move(mirrors);

@@ -8,6 +8,7 @@
 #include <limits>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -17,8 +18,10 @@
 #include "cluster/cluster_admin.h"
 #include "cluster/common/versions.h"
 #include "cluster/scrubbing/replica_checks.h"
+#include "git/object/lfs_pointer.h"
 #include "http/api/purge_api.h"
 #include "http/common/json_request.h"
+#include "offload/lfs_bucket.h"
 #include "service/commands/archive_commands.h"
 #include "service/commands/purge.h"
 #include "service/commands/restoration.h"
@@ -90,6 +93,24 @@ void AddSetAside(const Request& request, Json& json) {
   json["other_set_aside"] = others;
 }
 
+Status PurgeInLfsBucket(const Request& request, const std::vector<git::ObjectId>& ids,
+                        const JobHandle& job, Json& json) {
+  offload::LfsIds files;
+  for (const git::ObjectId& id : ids) {
+    if (const std::optional<Sha256Digest> file = git::ParseLfsId(id.ToHex())) {
+      files.insert(*file);
+    }
+  }
+  offload::LfsBucket* const bucket = request.services.deps.lfs_bucket;
+  if (const auto outcome = bucket == nullptr ? std::nullopt
+                                             : QUORATE_TRY(bucket->Purge(*request.repository, files,
+                                                                         job.cancelled))) {
+    json["lfs_bucket"] = {{"erased", outcome->is_erased},
+                          {"keeps_versions", OrNull(outcome->keeps_versions)}};
+  }
+  return Ok();
+}
+
 Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& named,
                    const JobHandle& job) {
   const service::Services& services = request.services;
@@ -113,6 +134,7 @@ Result<Json> Purge(const Request& request, const std::vector<git::ObjectId>& nam
         {"expires_unix", copies->expire_at ? Json(copies->expire_at->count()) : Json()},
         {"keeps_versions", OrNull(copies->keeps_versions)}};
   }
+  QUORATE_TRY(PurgeInLfsBucket(request, ids, job, json));
   QUORATE_TRY(AddRelatives(request, json));
   AddSetAside(request, json);
   return json;
@@ -181,6 +203,23 @@ Json FsckJson(const cluster::CheckReport& report) {
   json["mended"] = std::move(repaired);
   json["lfs"] = LfsCheckJson(report);
   return json;
+}
+
+Status CheckInLfsBucket(const Request& request, const JobHandle& job, Json& json) {
+  offload::LfsBucket* const bucket = request.services.deps.lfs_bucket;
+  const offload::BucketCheck check =
+      bucket == nullptr
+          ? offload::BucketCheck()
+          : QUORATE_TRY(bucket->Check(*request.repository,
+                                      {.cancelled = job.cancelled, .on_step = job.on_step}));
+  if (check.files > 0) {
+    const auto first = check.damaged | std::views::take(objects::FsckReport::kDamagesMax) |
+                       std::views::transform(&Sha256Digest::ToHex) | std::ranges::to<std::vector>();
+    json["lfs_bucket"] = {
+        {"checked", check.is_complete}, {"damaged", check.damaged.size()}, {"damaged_list", first}};
+    json["damages"] = json["damages"].get<std::uint64_t>() + check.damaged.size();
+  }
+  return Ok();
 }
 
 struct GcOptions {
@@ -355,7 +394,9 @@ Result<Job> CheckObjects(Request& request) {
     const cluster::CheckReport report =
         QUORATE_TRY(CheckAndLog(request.services, *request.repository, job));
     *replace = report.replace_here;
-    return FsckJson(report);
+    Json json = FsckJson(report);
+    QUORATE_TRY(CheckInLfsBucket(request, job, json));
+    return json;
   };
   // After the answer, because the job would end with the replica.
   const auto afterwards = [&request, replace] {

@@ -104,6 +104,16 @@ Awaitable<Status> SendLfsFile(const Request& request, Exchange& exchange, const 
     co_await SendLfsMessage(exchange, 416, "the range is beyond the end of the file");
     co_return Ok();
   }
+  // A link is signed for GET. A page may load files only from its own server. A mirror sends no agent, and follows no redirect.
+  if (exchange.head().sent_method() == "GET" && exchange.head().Find("sec-fetch-mode").empty() &&
+      !exchange.head().Find("user-agent").empty()) {
+    if (const std::optional<std::string> link =
+            co_await service::FindLfsLink(request.services, *request.repository, id)) {
+      ResponseHead redirect{.status = 307, .content_type = "", .headers = {{"Location", *link}}};
+      co_await SendWhole(exchange, std::move(redirect), "");
+      co_return Ok();
+    }
+  }
   Result<service::LfsDownload> download = co_await service::LfsDownload::Open(
       request.services, *request.repository, id, *size, exchange.client());
   if (!download) {

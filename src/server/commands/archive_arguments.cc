@@ -41,9 +41,7 @@ Result<archive::Until> UntilOf(const ArchiveArguments& arguments) {
   return until;
 }
 
-Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
-                                          env::FileSystem& files) {
-  archive::ArchivePlace place = arguments.archive;
+archive::ArchivePlace WithPatience(archive::ArchivePlace place) {
   if (!archive::IsBucket(place.target)) {
     place.target = std::filesystem::absolute(place.target).lexically_normal().string();
   }
@@ -51,6 +49,12 @@ Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
   place.bucket.on_retry = [](const Error& error) {
     fmt::print(stderr, "trying again: {}\n", cli::EscapeControls(error.message()));
   };
+  return place;
+}
+
+Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
+                                          env::FileSystem& files) {
+  const archive::ArchivePlace place = WithPatience(arguments.archive);
   archive::ArchiveFiles archived = QUORATE_TRY(archive::ArchiveFiles::Open(place, files));
   if (QUORATE_TRY(archived.ReadId()).empty()) {
     return Error(Code::kNotFound, fmt::format("{} has no archive", place.target));

@@ -13,10 +13,11 @@ namespace quorate::server {
 struct ArchiveArguments {
   archive::ArchivePlace archive;
   std::string data;
-  std::string until;       // Empty: everything.
-  std::string repository;  // Empty: all.
-  std::uint64_t lsn = 0;   // 0: no limit.
-  std::string keep;        // Empty: as the server has it.
+  std::string config_file;  // Empty: there is no LFS bucket.
+  std::string until;        // Empty: everything.
+  std::string repository;   // Empty: all.
+  std::uint64_t lsn = 0;    // 0: no limit.
+  std::string keep;         // Empty: as the server has it.
   bool approximate = false;
   bool skip_failing = false;
   bool revive_access = false;
@@ -27,7 +28,9 @@ struct ArchiveArguments {
 
 Result<archive::Until> UntilOf(const ArchiveArguments& arguments);
 
-// Opens the archive, which must be one. Its requests are repeated for minutes, with a line on standard error.
+// Lets the requests to a bucket be repeated for minutes, with a line on standard error.
+archive::ArchivePlace WithPatience(archive::ArchivePlace place);
+// Opens the archive, which must be one, WithPatience().
 Result<archive::ArchiveFiles> OpenArchive(const ArchiveArguments& arguments,
                                           env::FileSystem& files);
 

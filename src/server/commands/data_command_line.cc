@@ -99,6 +99,11 @@ void AddRestore(cli::CommandLine& line) {
       "restore", "Create a data directory from an archive. Repeat the command to continue it.");
   act(restore, Restore);
   restore->add_option("--data", arguments.data, "A new or unused data directory.")->required();
+  restore
+      ->add_option("--config", arguments.config_file,
+                   "Write the LFS files to lfs.target of this configuration file instead of the "
+                   "data directory. That place must be empty.")
+      ->type_name("FILE");
   CLI::Option* one =
       restore->add_option("--repository", arguments.repository, "Restore only this repository.");
   restore->add_option("--lsn", arguments.lsn, "Restore up to and including this log entry.")
@@ -159,6 +164,11 @@ void AddExport(cli::CommandLine& line) {
       ->required();
   CLI::Option* one =
       command->add_option("--repository", source.repository, "Export only this repository.");
+  command
+      ->add_option("--config", source.config_file,
+                   "Read the LFS files that a data directory lacks from lfs.target of this "
+                   "configuration file.")
+      ->type_name("FILE");
   command->add_flag("--set-aside", arguments.set_aside,
                     "Export the former replicas that the node has set aside instead, with their "
                     "LFS files. They may hold purged objects.");

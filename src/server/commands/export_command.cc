@@ -2,12 +2,14 @@
 
 #include <fmt/format.h>
 
+#include <functional>
 #include <memory>
 #include <vector>
 
 #include "exporter/archive_export.h"
 #include "exporter/node_export.h"
 #include "server/commands/export_printer.h"
+#include "server/commands/offline_bucket.h"
 #include "server/data/local_node.h"
 
 namespace quorate::server {
@@ -93,11 +95,17 @@ Status Export(const ExportArguments& arguments) {
   env::PosixChildLauncher children;
   env::PosixRandom random;
   ExportPrinter printer(arguments.json);
-  const Status end = ExportFromSource(arguments, {.files = files,
-                                                  .scratch_files = scratch_files,
-                                                  .children = children,
-                                                  .random = random,
-                                                  .reporter = printer});
+  exporter::ExportEnv env{.files = files,
+                          .scratch_files = scratch_files,
+                          .children = children,
+                          .random = random,
+                          .reporter = printer};
+  const std::unique_ptr<OfflineBucket> bucket =
+      QUORATE_TRY(OfflineBucket::Open(arguments.source.config_file));
+  if (bucket != nullptr) {
+    env.fetch_from_bucket = std::bind_front(&OfflineBucket::Fetch, bucket.get());
+  }
+  const Status end = ExportFromSource(arguments, env);
   return printer.Finish(end, /*needs_all=*/!arguments.source.repository.empty());
 }
 

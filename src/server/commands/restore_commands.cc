@@ -20,6 +20,7 @@
 #include "base/shell_word.h"
 #include "cli/common/flag_names.h"
 #include "cli/common/terminal.h"
+#include "server/commands/offline_bucket.h"
 #include "server/data/local_node.h"
 #include "server/data/restore_mark.h"
 
@@ -109,8 +110,10 @@ void PrintRevocations(const archive::Revocations& revocations, bool revives) {
   }
 }
 
-void PrintNextSteps(const std::string& data, const archive::ServerState& server) {
-  cli::Print("start it with: quorate serve --data {}\n", ShellWord(data));
+void PrintNextSteps(const ArchiveArguments& arguments, const archive::ServerState& server) {
+  const std::string& data = arguments.data;
+  cli::Print("start it with: quorate serve --data {}{}\n", ShellWord(data),
+             arguments.config_file.empty() ? "" : " --config " + ShellWord(arguments.config_file));
   if (archive::LacksAdministrator(server, NowInMicroseconds())) {
     cli::Print(
         "no administrator can sign in, so then create one: quorate user create NAME --admin "
@@ -187,9 +190,15 @@ Status PinMoves(const std::string& data, const RepeatedMoves& moves,
 
 Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles& files,
                            const archive::Contents& contents, archive::RestoreOptions options,
-                           const RepeatedMoves& moves = {}) {
+                           const RepeatedMoves& moves = {}, OfflineBucket* bucket = nullptr) {
   const std::unique_ptr<LocalNode> local = QUORATE_TRY(LocalNode::Open(data));
   QUORATE_TRY(PinMoves(data, moves, local->node().repositories()));
+  if (bucket != nullptr) {
+    Result<archive::WriteToBucket> writer = bucket->ClaimFor(local->node());
+    // Another attempt needs another bucket, so the advice to resume would mislead.
+    options.write_to_bucket = QUORATE_TRY(
+        writer ? std::move(writer) : Error(Code::kAlreadyExists, writer.error().message()));
+  }
   options.with_consumers = true;
   if (::isatty(STDERR_FILENO) == 1) {
     options.on_step = [](std::string_view step) { fmt::print(stderr, "\x1b[K{}", step); };
@@ -308,6 +317,8 @@ Status Restore(const ArchiveArguments& arguments) {
   env::PosixFileSystem files;
   archive::Until until = QUORATE_TRY(UntilOf(arguments));
   const archive::ArchiveFiles archived = QUORATE_TRY(OpenArchive(arguments, files));
+  const std::unique_ptr<OfflineBucket> bucket =
+      QUORATE_TRY(OfflineBucket::Open(arguments.config_file));
   std::string what = "archive " + QUORATE_TRY(archived.ReadId());
   what += arguments.until.empty() ? "" : " --until " + ShellWord(arguments.until);
   what += arguments.approximate ? " --approximate" : "";
@@ -340,7 +351,7 @@ Status Restore(const ArchiveArguments& arguments) {
                                              .gives_up = arguments.skip_failing,
                                              .revives_access = arguments.revive_access,
                                              .revives_purged = arguments.revive_purged},
-                                            moves);
+                                            moves, bucket.get());
   if (!totals && totals.error().code() == Code::kAlreadyExists) {
     return totals.error();
   }
@@ -365,7 +376,7 @@ Status Restore(const ArchiveArguments& arguments) {
              contents.server.last.digest.empty()
                  ? "; this archive has no consumers, so create them again"
                  : "");
-  PrintNextSteps(arguments.data, contents.server);
+  PrintNextSteps(arguments, contents.server);
   return FailIfIncomplete(*totals, contents.server);
 }
 

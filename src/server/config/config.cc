@@ -7,7 +7,12 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
 #include <limits>
+#include <system_error>
 #include <variant>
 
 #include "access/names.h"
@@ -17,6 +22,7 @@
 #include "http_client/url.h"
 #include "server/config/config_error.h"
 #include "server/config/gitlab_options.h"
+#include "server/config/lfs_options.h"
 #include "server/config/oidc_config.h"
 #include "server/config/sign_in_options.h"
 
@@ -112,6 +118,17 @@ const std::vector<Key>& Keys() {
        365 * 86'400'000LL},
       {"backup.trial_bytes_per_second", &Config::backup_trial_bytes_per_second, 1 << 20, 1 << 30},
       {"backup.scratch", &Config::backup_scratch},
+      {"lfs.target", &Config::lfs_target},
+      {"lfs.key_file", &Config::lfs_key_file},
+      {"lfs.s3_endpoint", &Config::lfs_s3_endpoint},
+      {"lfs.s3_region", &Config::lfs_s3_region},
+      {"lfs.s3_credentials", &Config::lfs_s3_credentials},
+      {"lfs.s3_addressing", &Config::lfs_s3_addressing},
+      {"lfs.s3_ca_file", &Config::lfs_s3_ca_file},
+      {"lfs.cache_bytes", &Config::lfs_cache_bytes, 0, 1LL << 50},
+      {"lfs.grace", &Config::lfs_grace},
+      {"lfs.check_interval", &Config::lfs_check_interval},
+      {"lfs.link_lifetime", &Config::lfs_link_lifetime},
       {"cluster.leader_zones", &Config::leader_zones},
       {"cluster.hold", &Config::hold},
       {"cluster.election_timeout_ms", &Config::election_timeout_ms, 1'000, 30'000},
@@ -169,6 +186,20 @@ std::string_view NearestKey(std::string_view name) {
                                     return EditDistance(name, key.name.substr(from));
                                   })
       ->name;
+}
+
+Result<std::string> ReadWholeFile(const std::string& path) {
+  std::error_code unknown;  // Opening the file reports it.
+  if (std::filesystem::is_directory(path, unknown)) {
+    return Error(Code::kInvalidArgument,
+                 fmt::format("{} is a directory; --config needs a TOML file", path));
+  }
+  std::ifstream file(path, std::ios::binary);
+  if (!file) {
+    return Error(Code::kNotFound, fmt::format("cannot read the configuration file {}: {}", path,
+                                              std::generic_category().message(errno)));
+  }
+  return std::string(std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>());
 }
 
 class Loader {
@@ -333,6 +364,10 @@ Result<std::vector<NetworkRange>> AddRanges(std::vector<NetworkRange> ranges,
 
 }  // namespace
 
+Status ReadConfigFile(const std::string& path, Config& config) {
+  return ReadConfig(QUORATE_TRY(ReadWholeFile(path)), path, config);
+}
+
 Status ReadConfig(std::string_view toml, std::string_view origin, Config& config) {
   toml::table table;
   try {
@@ -437,6 +472,7 @@ Status CheckConfig(const Config& config) {
                          {"debug", "info", "warning", "warn", "error"}));
   QUORATE_TRY(CheckOneOf("observability.log_format", config.log_format, {"text", "json"}));
   QUORATE_TRY(CheckPlacement(config));
+  QUORATE_TRY(LfsOptionsOf(config));
   if (Result<std::chrono::seconds> keep = archive::ParseKeep(config.backup_keep); !keep) {
     return std::move(keep).error().Wrap("backup.keep");
   }

@@ -101,6 +101,19 @@ struct Config {
   std::int64_t backup_trial_bytes_per_second = 16 << 20;
   std::string backup_scratch;  // Empty: in the data directory.
 
+  // [lfs]
+  std::string lfs_target;  // A folder or a bucket. Empty: LFS files stay on the disks.
+  std::string lfs_key_file;
+  std::string lfs_s3_endpoint;
+  std::string lfs_s3_region;
+  std::string lfs_s3_credentials;
+  std::string lfs_s3_addressing;
+  std::string lfs_s3_ca_file;
+  std::int64_t lfs_cache_bytes = 8LL << 30;
+  std::string lfs_grace = "14d";
+  std::string lfs_check_interval = "90d";  // Empty: never.
+  std::string lfs_link_lifetime;           // Empty: no links.
+
   // [sign_in]
   std::string sign_in_issuer;
   std::string sign_in_name;
@@ -176,6 +189,8 @@ struct Config {
 //   kInvalidArgument  not TOML, an unknown key, a wrong type, or a value out of range; the message
 //                     has the place
 Status ReadConfig(std::string_view toml, std::string_view origin, Config& config);
+// Works like ReadConfig() on a file, and fails with kNotFound if that cannot be read.
+Status ReadConfigFile(const std::string& path, Config& config);
 
 // Checks the configuration as a whole: it has a data directory, addresses can be parsed, and modes
 // are known. Without TLS, the server may listen beyond this machine only if `insecure` is set.

@@ -46,7 +46,8 @@ Result<bool> HoldsNothing(StoppedNode& node, std::string_view generated) {
   const txn::Snapshot state =
       QUORATE_TRY(txn::Snapshot::Take(FirstStorageId(kMetaPartition), node.store()));
   QUORATE_TRY(state.ForEachKey("", [&](std::string_view key, std::string_view value) {
-    only_own_keys = key.starts_with("cluster/version") || key.starts_with(cluster::kFeedKeys) ||
+    only_own_keys = key.starts_with("cluster/version") || key.starts_with("cluster/lfs-bucket/") ||
+                    key.starts_with(cluster::kFeedKeys) ||
                     cluster::ParseNodeKey(key) == NodeId{1} ||
                     IsOfFirstAdministrator(key, value, generated);
     return only_own_keys;

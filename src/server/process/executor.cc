@@ -10,6 +10,7 @@
 #include "gitlab/server.h"
 #include "hooks/webhooks.h"
 #include "mirror/mirrors.h"
+#include "offload/lfs_bucket.h"
 #include "service/events/feed_webhooks.h"
 
 namespace quorate::server {
@@ -31,7 +32,9 @@ Executor::Executor(int processors, env::Metrics& metrics) {
       {Tasks::kQueries, {"queries", 2 * p + 2}},  // fibers
       {Tasks::kLfsBytes, {"lfs-bytes", p + 2}},   // hashes, writes and reads LFS files
       {Tasks::kLfsWaits, {"lfs-waits", 16}},      // what LFS needs of other nodes
-      {Tasks::kScripts, {"scripts", 16}},         // pushes that scripts check
+      {Tasks::kLfsJobs, {"lfs-jobs", offload::LfsBucket::kThreads}},
+      {Tasks::kLfsFetches, {"lfs-fetches", offload::BlockFetcher::kThreads}},
+      {Tasks::kScripts, {"scripts", 16}},  // pushes that scripts check
       {Tasks::kHooks, {"hooks", hooks::Webhooks::kThreads + service::FeedWebhooks::kThreads}},
       {Tasks::kMirrors, {"mirrors", mirror::Mirrors::kThreads}},
       {Tasks::kArchive,

@@ -28,6 +28,8 @@ enum class Tasks : std::uint8_t {
   kQueries,
   kLfsBytes,
   kLfsWaits,
+  kLfsJobs,
+  kLfsFetches,
   kScripts,
   kHooks,
   kMirrors,

@@ -2,12 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <cerrno>
-#include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <string>
-#include <system_error>
 
 #include "base/host_port.h"
 #include "server/config/config.h"
@@ -21,26 +16,11 @@ struct ServeArguments {
   Config overrides;  // Of the options that are given.
 };
 
-Result<std::string> ReadWholeFile(const std::string& path) {
-  std::error_code unknown;  // Opening the file reports it.
-  if (std::filesystem::is_directory(path, unknown)) {
-    return Error(Code::kInvalidArgument,
-                 fmt::format("{} is a directory; --config needs a TOML file", path));
-  }
-  std::ifstream file(path, std::ios::binary);
-  if (!file) {
-    return Error(Code::kNotFound, fmt::format("cannot read the configuration file {}: {}", path,
-                                              std::generic_category().message(errno)));
-  }
-  return std::string(std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>());
-}
-
 // Starts with the defaults, then applies the configuration file, then the command line.
 Result<Config> EffectiveConfig(const CLI::App& serve, const ServeArguments& arguments) {
   Config config;
   if (!arguments.config_file.empty()) {
-    const std::string toml = QUORATE_TRY(ReadWholeFile(arguments.config_file));
-    QUORATE_TRY(ReadConfig(toml, arguments.config_file, config));
+    QUORATE_TRY(ReadConfigFile(arguments.config_file, config));
   }
   const auto take = [&](const char* option, auto Config::*field) {
     if (serve.count(option) > 0) {

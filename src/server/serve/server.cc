@@ -21,6 +21,7 @@
 #include "server/commands/recover.h"
 #include "server/config/gitlab_options.h"
 #include "server/config/join_addresses.h"
+#include "server/config/lfs_options.h"
 #include "server/config/sign_in_options.h"
 #include "server/data/local_node.h"
 #include "server/data/private_directory.h"
@@ -57,6 +58,12 @@ Status CheckServes(const cluster::Membership& membership) {
 void EndAtOnce(const Error& why) {
   fmt::print(stderr, "quorate: {}\n", why.message());
   std::_Exit(1);
+}
+
+// A call that hangs on a lost mount may outlive the server.
+env::FileSystem& FilesOfTargets() {
+  static env::PosixFileSystem files;
+  return files;
 }
 
 Status ApplyUnsafeKeys(const Config& config, env::Logger& logger) {
@@ -103,6 +110,7 @@ Result<std::unique_ptr<Server>> Server::Start(Config& config, const Options& opt
   server->service_options_.views_directory = server->node().views_directory();
   // Its port may have been chosen just now.
   server->http_options_.peer_address = IsConfiguredForPeers(config) ? config.peer : "";
+  QUORATE_TRY(server->StartLfsBucket());
   QUORATE_TRY(server->StartArchiver());
   server->StartWorkers();
   server->StartFirstAdministrator();
@@ -315,23 +323,24 @@ Status Server::StartProvider(const oidc::Issuers::Deps& keys) {
 }
 
 Status Server::StartServices() {
-  layer_ = QUORATE_TRY(service::ServiceLayer::Open(
-      service_options_, {.node = *node_,
-                         .git = executor_[Tasks::kGit],
-                         .cache = executor_[Tasks::kCache],
-                         .commands = executor_[Tasks::kCommands],
-                         .timers = timers_,
-                         .children = children_,
-                         .files = files_,
-                         .clock = deps_.clock,
-                         .logger = deps_.logger,
-                         .metrics = metrics_,
-                         .scripts = &*scripts_,
-                         .issuers = issuers_ ? &*issuers_ : nullptr,
-                         .queries = executor_[Tasks::kQueries],
-                         .lfs_bytes = executor_[Tasks::kLfsBytes],
-                         .lfs_waits = executor_[Tasks::kLfsWaits],
-                         .provider = provider_ ? &*provider_ : nullptr}));
+  layer_ = QUORATE_TRY(
+      service::ServiceLayer::Open(service_options_, {.node = *node_,
+                                                     .git = executor_[Tasks::kGit],
+                                                     .cache = executor_[Tasks::kCache],
+                                                     .commands = executor_[Tasks::kCommands],
+                                                     .timers = timers_,
+                                                     .children = children_,
+                                                     .files = files_,
+                                                     .clock = deps_.clock,
+                                                     .logger = deps_.logger,
+                                                     .metrics = metrics_,
+                                                     .scripts = &*scripts_,
+                                                     .issuers = issuers_ ? &*issuers_ : nullptr,
+                                                     .queries = executor_[Tasks::kQueries],
+                                                     .lfs_bytes = executor_[Tasks::kLfsBytes],
+                                                     .lfs_waits = executor_[Tasks::kLfsWaits],
+                                                     .provider = provider_ ? &*provider_ : nullptr,
+                                                     .lfs_bucket = lfs_bucket_.get()}));
   OnStop("services", [this] { layer_.reset(); });  // Frees the caches while the workers still run.
   return Ok();
 }
@@ -426,6 +435,9 @@ cluster::ProcessDescription Server::DescribeProcess() {
   cluster::ProcessDescription process{.release = kVersion,
                                       .conditions = certificates_.FindConditions(),
                                       .stopping = !stop_notice_.Check()};
+  if (const offload::LfsBucket* const bucket = started_lfs_bucket_) {
+    process.conditions.append_range(bucket->FindConditions());
+  }
   const MutexLock lock(gitlab_mutex_);
   if (gitlab_ != nullptr) {
     gitlab_->Describe(process);
@@ -491,16 +503,35 @@ archive::RestoreTestRunner Server::NewRestoreTestRunner(std::string_view purpose
       archive_cancelled_.get_token());
 }
 
+// Before the archiver, whose last round may read from the bucket.
+Status Server::StartLfsBucket() {
+  offload::Options options = QUORATE_TRY(LfsOptionsOf(config_));
+  options.archive = service_options_.archive;
+  lfs_bucket_ = QUORATE_TRY(
+      offload::LfsBucket::Start(std::move(options), {.node = *node_,
+                                                     .files = FilesOfTargets(),
+                                                     .jobs = executor_[Tasks::kLfsJobs],
+                                                     .fetches = executor_[Tasks::kLfsFetches],
+                                                     .clock = deps_.clock,
+                                                     .logger = deps_.logger,
+                                                     .metrics = metrics_}));
+  started_lfs_bucket_ = lfs_bucket_.get();
+  OnStop("lfs bucket", [this] {
+    lfs_bucket_->Stop();
+    executor_.Stop({Tasks::kLfsFetches, Tasks::kLfsJobs});
+  });
+  return Ok();
+}
+
 // Before the parts that take pushes, so that it stops after them and archives their last one.
 Status Server::StartArchiver() {
   restore_tests_ = std::make_shared<archive::RestoreTestIndex>(
-      node_->metadata());             // Other nodes may write an archive.
-  static env::PosixFileSystem files;  // A call that hangs may outlive the server.
+      node_->metadata());  // Other nodes may write an archive.
   if (service_options_.archive.target.empty()) {
     return Ok();
   }
   const auto open = [this] {
-    return archive::ArchiveFiles::Open(service_options_.archive, files,
+    return archive::ArchiveFiles::Open(service_options_.archive, FilesOfTargets(),
                                        std::to_string(node_->id().value),
                                        archive_cancelled_.get_token());
   };
@@ -516,7 +547,8 @@ Status Server::StartArchiver() {
                                             .logger = deps_.logger,
                                             .metrics = metrics_,
                                             .restore_test = NewRestoreTestRunner("expiry"),
-                                            .cancelled = archive_cancelled_});
+                                            .cancelled = archive_cancelled_,
+                                            .read_from_bucket = lfs_bucket_->NewReader()});
   archiver_->Start();
   const milliseconds interval(config_.backup_rehearsal_interval_ms);
   restore_tester_.emplace(
@@ -533,6 +565,7 @@ Status Server::StartArchiver() {
   OnStop("archive", [this] {
     FinishArchive();
     archive_cancelled_.request_stop();
+    lfs_bucket_->Cancel();  // The archiver may be reading from there.
     archiver_->Stop();
     restore_tester_->Stop();
     executor_.Stop({Tasks::kArchive});

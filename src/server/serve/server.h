@@ -40,6 +40,7 @@
 #include "http/waiting_server.h"
 #include "mirror/mirrors.h"
 #include "net/port_prober.h"
+#include "offload/lfs_bucket.h"
 #include "oidc/issuers.h"
 #include "oidc/provider.h"
 #include "server/config/config.h"
@@ -117,6 +118,7 @@ class Server {
   Status CheckReady() const;
   void StartWebhooks();
   void StartMirrors();
+  Status StartLfsBucket();
   Status StartArchiver();
   void FinishArchive();
   archive::RestoreTestRunner NewRestoreTestRunner(std::string_view purpose);
@@ -143,9 +145,10 @@ class Server {
 
   Executor executor_;
 
-  // Other nodes ask about it as long as the node runs.
+  // Other nodes ask about these as long as the node runs.
   Mutex gitlab_mutex_;
   std::unique_ptr<gitlab::GitLabServer> gitlab_ QUORATE_GUARDED_BY(gitlab_mutex_);
+  std::atomic<const offload::LfsBucket*> started_lfs_bucket_ = nullptr;
 
   // The parts, in the order of their start.
   cluster::InitRequest init_;
@@ -153,6 +156,7 @@ class Server {
   std::unique_ptr<cluster::Node> node_;
   service::ServiceOptions service_options_;
   http::HttpOptions http_options_;
+  std::unique_ptr<offload::LfsBucket> lfs_bucket_;
   std::stop_source archive_cancelled_;
   std::shared_ptr<archive::RestoreTestIndex> restore_tests_;
   std::optional<archive::Archiver> archiver_;

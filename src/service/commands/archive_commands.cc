@@ -6,6 +6,7 @@
 #include "archive/write/expiry.h"
 #include "archive/write/renew.h"
 #include "cluster/common/versions.h"
+#include "offload/lfs_bucket.h"
 
 namespace quorate::service {
 namespace {
@@ -60,8 +61,10 @@ Result<Lsn> RenewInArchive(const Services& services, cluster::Repository& reposi
   archive::ArchiveFiles files = QUORATE_TRY(
       archive::ArchiveFiles::Open(services.options.archive, services.deps.files, "renew"));
   QUORATE_TRY(archive::ArchiveIdentity::CheckIsOwn(files, node.metadata()));
+  offload::LfsBucket* const bucket = services.deps.lfs_bucket;
   const Lsn based = QUORATE_TRY(archive::Renew(files, node.metadata(), node.repositories(),
-                                               repository, node.wall_clock().Now(), cancelled));
+                                               repository, node.wall_clock().Now(), cancelled,
+                                               bucket == nullptr ? nullptr : bucket->NewReader()));
   // If this fails, the rehearsal follows within a day.
   static_cast<void>(archive::TestAgain(node.meta(), repository.partition(), cancelled));
   return based;

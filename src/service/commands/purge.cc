@@ -16,10 +16,12 @@
 #include "cluster/housekeeping/remember_purged.h"
 #include "cluster/partition/released_lfs_files.h"
 #include "git/object/lfs_pointer.h"
+#include "offload/lfs_bucket.h"
 #include "service/authorize.h"
 #include "service/commands/transact.h"
 #include "service/events/record_change.h"
 #include "txn/blocking.h"
+#include "txn/lfs_history.h"
 #include "txn/lfs_records.h"
 #include "txn/purge_list.h"
 #include "txn/run_transaction.h"
@@ -85,13 +87,16 @@ Result<std::map<git::ObjectId, Sha256Digest>> FindPointers(cluster::Repository& 
   };
   QUORATE_TRY(repository.objects().ForEachLfsPointerAmong(names, add, cancelled));
   const std::set<git::ObjectId> named(ids.begin(), ids.end());
-  QUORATE_TRY(txn::ForEachLfsFile(snapshot, [&](const txn::LfsFile& file) -> Status {
+  const auto add_usual = [&](const txn::LfsFile& file) -> Status {
     const git::ObjectId blob = QUORATE_TRY(cluster::IdOfUsualPointer(repository.format(), file));
     if (named.contains(blob)) {
       pointers.emplace(blob, file.id);
     }
     return Ok();
-  }));
+  };
+  QUORATE_TRY(txn::ForEachLfsFile(snapshot, add_usual));
+  // A bucket or the archive may still have a file that was pruned.
+  QUORATE_TRY(txn::ForEachRemovedLfsFile(snapshot, add_usual));
   return pointers;
 }
 
@@ -141,18 +146,36 @@ nlohmann::ordered_json DetailsOfPurge(const std::vector<git::ObjectId>& ids) {
   return {{"count", ids.size()}, {"objects", std::move(shown)}};
 }
 
+Result<std::vector<Sha256Digest>> FindLostInBucket(const Services& services,
+                                                   cluster::Repository& repository,
+                                                   const std::vector<git::ObjectId>& ids) {
+  std::vector<Sha256Digest> lost;
+  for (const git::ObjectId& id : ids) {
+    const std::optional<Sha256Digest> named =
+        services.deps.lfs_bucket == nullptr ? std::nullopt : git::ParseLfsId(id.ToHex());
+    const auto file = named ? QUORATE_TRY(txn::FindLfsFile(
+                                  QUORATE_TRY(repository.transactions().LocalSnapshot()), *named))
+                            : std::nullopt;
+    if (file && file->is_in_bucket() && services.deps.lfs_bucket->IsLost(*file)) {
+      lost.push_back(file->id);
+    }
+  }
+  return lost;
+}
+
 Result<Purged> PurgeAndList(const Services& services, cluster::Repository& repository,
                             const std::vector<git::ObjectId>& ids, const std::stop_token& cancelled,
                             const std::function<void(std::string_view)>& on_step) {
   cluster::Node& node = services.deps.node;
   // A client uploads a file before its push is refused, so the purge list needs the id of the file too.
   std::set<git::ObjectId> files = QUORATE_TRY(RecordPointers(repository, ids, cancelled));
+  const std::vector<Sha256Digest> lost = QUORATE_TRY(FindLostInBucket(services, repository, ids));
   Purged purged;
   do {
     purged.ids = ids;
     purged.ids.insert(purged.ids.end(), files.begin(), files.end());
-    purged.report =
-        QUORATE_TRY(node.maintenance().Purge(repository, purged.ids, cancelled, on_step));
+    purged.report = QUORATE_TRY(node.maintenance().Purge(repository, purged.ids, cancelled, on_step,
+                                                         cluster::Erasure::kAllPacks, lost));
   } while (!purged.report.removed.still_reached.empty() &&
            SpareReachedFiles(purged.report.removed, files));
   if (purged.report.removed.still_reached.empty()) {

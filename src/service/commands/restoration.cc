@@ -24,6 +24,7 @@
 #include "env/wall_clock.h"
 #include "git/object/lfs_pointer.h"
 #include "hooks/webhook_state.h"
+#include "offload/lfs_bucket.h"
 #include "service/authorize.h"
 #include "service/commands/name_preparation.h"
 #include "service/commands/repository_commands.h"
@@ -401,15 +402,18 @@ archive::Restored Restoration::Run(const std::function<void(std::string_view)>& 
     }
   }
   const bool records_purges = !services_.options.archive.target.empty();
-  return archive::RestoreRepository(files_, archived_,
-                                    {.until = until_,
-                                     .hooks = hooks_,
-                                     .origin = origin_.get(),
-                                     .skip = skip,
-                                     .on_step = on_step,
-                                     .refuses_pushes = true,
-                                     .is_archived_meanwhile = records_purges},
-                                    node, *repository_);
+  offload::LfsBucket* const bucket = services_.deps.lfs_bucket;
+  return archive::RestoreRepository(
+      files_, archived_,
+      {.until = until_,
+       .hooks = hooks_,
+       .origin = origin_.get(),
+       .skip = skip,
+       .on_step = on_step,
+       .refuses_pushes = true,
+       .is_archived_meanwhile = records_purges,
+       .write_to_bucket = bucket == nullptr ? nullptr : bucket->NewWriter()},
+      node, *repository_);
 }
 
 Status Restoration::Suspend() const {

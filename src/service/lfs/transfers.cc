@@ -20,6 +20,7 @@
 #include "objects/lfs_doubt.h"
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
+#include "offload/lfs_bucket.h"
 #include "service/authorize.h"
 #include "service/lfs/upload_space.h"
 #include "service/quota_guard.h"
@@ -64,6 +65,18 @@ bool HasLfsBytes(const Services& services, cluster::Repository& repository, cons
   const Result<std::uint64_t> found =
       services.deps.files.FileSize(repository.objects().lfs().PathOf(id));
   return found && *found == size;
+}
+
+// Blocks. Returns the record only if the bucket has the file.
+Result<std::optional<txn::LfsFile>> FindInBucket(const Services& services,
+                                                 cluster::Repository& repository,
+                                                 const Sha256Digest& id) {
+  if (services.deps.lfs_bucket == nullptr) {
+    return std::optional<txn::LfsFile>();
+  }
+  const auto file =
+      QUORATE_TRY(txn::FindLfsFile(QUORATE_TRY(repository.transactions().LocalSnapshot()), id));
+  return file && file->is_in_bucket() ? file : std::nullopt;
 }
 
 // One upload. It reads the next piece from the client while the pool hashes and writes the last one.
@@ -165,9 +178,10 @@ class LfsIntake {
     const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
     const std::optional<txn::LfsFile> file = QUORATE_TRY(txn::FindLfsFile(snapshot, upload_.id));
     objects::LfsStore& lfs = repository_.objects().lfs();
-    if (file && (!HasLfsBytes(services_, repository_, file->id, file->size) ||
-                 (file->size <= kInlineBytesMax &&
-                  !lfs.Check(file->id, [](std::size_t) { return Ok(); })))) {
+    if (file && !file->is_in_bucket() &&
+        (!HasLfsBytes(services_, repository_, file->id, file->size) ||
+         (file->size <= kInlineBytesMax &&
+          !lfs.Check(file->id, [](std::size_t) { return Ok(); })))) {
       lfs.NoteLost(file->id);
     }
     return Ok();
@@ -263,7 +277,24 @@ Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository*
 
 bool LacksLfsBytes(const Services& services, cluster::Repository& repository,
                    const Sha256Digest& id, std::uint64_t size) {
-  return !HasLfsBytes(services, repository, id, size) || repository.objects().lfs().IsLost(id);
+  // The disk comes first, because the bytes leave it after the record has changed.
+  const bool is_lost_here =
+      !HasLfsBytes(services, repository, id, size) || repository.objects().lfs().IsLost(id);
+  const auto moved = FindInBucket(services, repository, id);
+  return moved && *moved ? services.deps.lfs_bucket->IsDamaged(**moved) : is_lost_here;
+}
+
+Awaitable<std::optional<std::string>> FindLfsLink(const Services& services,
+                                                  cluster::Repository& repository,
+                                                  Sha256Digest id) {
+  if (services.deps.lfs_bucket == nullptr || !services.deps.lfs_bucket->signs_links()) {
+    co_return std::nullopt;
+  }
+  // The credentials may come from a service.
+  co_return co_await net::OnPool(services.deps.lfs_waits, [&]() -> std::optional<std::string> {
+    const auto moved = FindInBucket(services, repository, id);
+    return moved && *moved ? services.deps.lfs_bucket->FindLink(**moved) : std::nullopt;
+  });
 }
 
 Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext& context,
@@ -290,10 +321,12 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
   if (!permit) {
     co_return std::move(permit).error();
   }
-  const bool is_here = co_await net::OnPool(services.deps.lfs_bytes, [&] {
-    return HasLfsBytes(services, repository, id, size) && !IsDamaged(repository, id);
-  });
   LfsDownload download(services, repository, id, size, *std::move(permit));
+  const bool is_here = co_await net::OnPool(services.deps.lfs_bytes, [&] {
+    download.Locate();
+    return download.in_bucket_ ||
+           (HasLfsBytes(services, repository, id, size) && !IsDamaged(repository, id));
+  });
   if (!is_here) {
     const Status repaired = co_await download.Repair();
     if (!repaired) {
@@ -304,19 +337,55 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
 }
 
 Awaitable<Result<std::string>> LfsDownload::Read(std::uint64_t offset, std::uint64_t end) {
-  const auto read = [this, offset, end] { return ReadAndCheck(offset, end); };
-  Result<std::string> piece = co_await net::OnPool(services_.deps.lfs_bytes, read);
+  Result<std::string> piece = co_await ReadOnce(offset, end);
   if (!piece && piece.error().code() == Code::kCorruption) {
     const Status repaired = co_await Repair();
     if (repaired && offset == 0) {  // The client has none of the damaged bytes.
-      piece = co_await net::OnPool(services_.deps.lfs_bytes, read);
+      piece = co_await ReadOnce(offset, end);
     }
   }
   co_return piece;
 }
 
+Awaitable<Result<std::string>> LfsDownload::ReadOnce(std::uint64_t offset, std::uint64_t end) {
+  Result<std::optional<std::string>> here =
+      co_await net::OnPool(services_.deps.lfs_bytes, [&] { return ReadHere(offset, end); });
+  if (!here) {
+    co_return std::move(here).error();
+  }
+  if (*here) {
+    co_return **std::move(here);
+  }
+  const auto fetch = [&](auto done) {
+    services_.deps.lfs_bucket->Fetch(repository_.partition(), in_bucket_.value(), offset,
+                                     std::move(done));
+  };
+  const Result<offload::SharedBlock> block =
+      co_await net::AwaitCallback<Result<offload::SharedBlock>>(fetch);
+  if (!block) {
+    co_return block.error();
+  }
+  // The whole rest of the block, because the cache may not have taken it.
+  co_return co_await net::OnPool(services_.deps.lfs_bytes, [&] {
+    return Check((*block)->substr(offset % offload::kBlockBytes, end - offset), offset, end);
+  });
+}
+
+// A file that has moved to the bucket needs no repair here.
 Awaitable<Status> LfsDownload::Repair() {
-  return net::OnPool(services_.deps.lfs_waits, [this] { return repository_.RepairLfsFile(id_); });
+  return net::OnPool(services_.deps.lfs_waits, [this] {
+    const Status repaired = in_bucket_ ? Ok() : repository_.RepairLfsFile(id_);
+    Locate();
+    return in_bucket_ ? Ok() : repaired;
+  });
+}
+
+// Blocks. A replica that has moved away has no state, so the last answer stays.
+void LfsDownload::Locate() {
+  if (const auto moved = FindInBucket(services_, repository_, id_);
+      moved && !repository_.closing().stop_requested()) {
+    in_bucket_ = *moved;
+  }
 }
 
 // Blocks. A mapping keeps the file if the replica moves away. Only then is it read, so a purge still ends the download.
@@ -336,10 +405,29 @@ Result<std::string> LfsDownload::ReadPiece(std::uint64_t offset, std::size_t siz
   return held_->failed() ? piece : std::move(kept);
 }
 
-// Blocks.
-Result<std::string> LfsDownload::ReadAndCheck(std::uint64_t offset, std::uint64_t end) {
+// Blocks. Returns nullopt if the piece must come from the bucket.
+Result<std::optional<std::string>> LfsDownload::ReadHere(std::uint64_t offset, std::uint64_t end) {
   const std::size_t size_max = std::min<std::uint64_t>(end - offset, kLfsPieceBytes);
-  std::string piece = QUORATE_TRY(ReadPiece(offset, size_max));
+  if (in_bucket_) {
+    Locate();  // A purge ends the download.
+  }
+  if (!in_bucket_) {
+    Result<std::string> piece = ReadPiece(offset, size_max);
+    if (!piece) {
+      Locate();
+    }
+    if (!in_bucket_) {
+      return std::optional(QUORATE_TRY(Check(QUORATE_TRY(std::move(piece)), offset, end)));
+    }
+    held_.reset();
+  }
+  std::optional<std::string> cached =
+      services_.deps.lfs_bucket->ReadCached(repository_.partition(), *in_bucket_, offset, size_max);
+  return cached ? std::optional(QUORATE_TRY(Check(*std::move(cached), offset, end))) : std::nullopt;
+}
+
+// Blocks.
+Result<std::string> LfsDownload::Check(std::string piece, std::uint64_t offset, std::uint64_t end) {
   if (offset == 0 && end == size_) {
     hasher_ = std::make_unique<Sha256Hasher>();
   }
@@ -348,8 +436,11 @@ Result<std::string> LfsDownload::ReadAndCheck(std::uint64_t offset, std::uint64_
   }
   const bool is_last = offset + piece.size() == size_;
   if (piece.empty() || (is_last && hasher_ != nullptr && hasher_->Finish() != id_)) {
-    return Error(Code::kCorruption,
-                 fmt::format("LFS file {} is damaged on this node", id_.ToHex()));
+    if (in_bucket_) {
+      services_.deps.lfs_bucket->NoteWrongBytes(*in_bucket_);
+    }
+    return Error(Code::kCorruption, fmt::format("LFS file {} is damaged {}", id_.ToHex(),
+                                                in_bucket_ ? "in the bucket" : "on this node"));
   }
   CountLfsBytes(services_, "download", piece.size());
   return piece;

@@ -1,7 +1,7 @@
 // Looks up, receives and sends the LFS files of a repository.
 //
 // Transfers have limits and threads of their own (Services::lfs_uploads, ServiceDeps::lfs_bytes), so they take none
-// from pushes. Each holds at most two pieces of 1 MiB in memory.
+// from pushes. Each holds at most two pieces of 1 MiB in memory, or one block of 4 MiB that comes from a bucket.
 #pragma once
 
 #include <cstdint>
@@ -21,6 +21,7 @@
 #include "service/admission/admission.h"
 #include "service/request_context.h"
 #include "service/services.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::service {
 
@@ -45,7 +46,7 @@ Awaitable<Status> CheckLfsQuota(const Services& services, const std::string& nam
 Awaitable<Status> AdmitLfsUploads(const Services& services, cluster::Repository* repository,
                                   std::uint64_t bytes);
 
-// Whether an upload would repair this replica's bytes of a file that has a record. Does not read them. Blocks.
+// Whether an upload would repair a file that has a record, in this replica or in the bucket. Does not read them. Blocks.
 bool LacksLfsBytes(const Services& services, cluster::Repository& repository,
                    const Sha256Digest& id, std::uint64_t size);
 
@@ -66,7 +67,11 @@ struct LfsUpload {
 Awaitable<Status> ReceiveLfsFile(const Services& services, const RequestContext& context,
                                  cluster::Repository& repository, const LfsUpload& upload);
 
-// Reads one file. Belongs to the strand of its request.
+// Returns a signed link if the file is in a bucket from which clients may download it.
+Awaitable<std::optional<std::string>> FindLfsLink(const Services& services,
+                                                  cluster::Repository& repository, Sha256Digest id);
+
+// Reads one file from the disk or the bucket, also while it moves between them. Belongs to the strand of its request.
 class LfsDownload {
  public:
   // `size` is from FindLfsSizes(). Gets the file from another replica if this one has lost it. All references outlive
@@ -78,7 +83,7 @@ class LfsDownload {
   // Returns at least one byte from `offset` on, and none from `end` on. REQUIRES: offset < end <= size.
   //
   // Checks the id if the calls read the whole file in order, and repairs a damaged file. kCorruption then takes the place
-  // of the last piece, unless that is also the first.
+  // of the last piece, unless that is also the first. kUnavailable: the bucket is away.
   Awaitable<Result<std::string>> Read(std::uint64_t offset, std::uint64_t end);
 
  private:
@@ -91,14 +96,18 @@ class LfsDownload {
         permit_(std::move(permit)) {}
 
   Awaitable<Status> Repair();
+  Awaitable<Result<std::string>> ReadOnce(std::uint64_t offset, std::uint64_t end);
+  void Locate();
   Result<std::string> ReadPiece(std::uint64_t offset, std::size_t size_max);
-  Result<std::string> ReadAndCheck(std::uint64_t offset, std::uint64_t end);
+  Result<std::optional<std::string>> ReadHere(std::uint64_t offset, std::uint64_t end);
+  Result<std::string> Check(std::string piece, std::uint64_t offset, std::uint64_t end);
 
   const Services& services_;
   cluster::Repository& repository_;
   std::unique_ptr<env::MappedFile> held_;
   Sha256Digest id_;
   std::uint64_t size_;
+  std::optional<txn::LfsFile> in_bucket_;  // The record, while the bucket has the file.
   Admission::Grant permit_;
   std::unique_ptr<Sha256Hasher> hasher_;  // Null: the client gets only a part.
 };

@@ -362,6 +362,9 @@ Status Applier::InstallPacks(ApplyItem& item) {
       if (const auto file = IdOfLfsFileKey(key->key); file && !key->after) {
         packs_->DropLfsFile(item.entry.lsn, *file);
       }
+      if (const auto file = IdOfLfsCopyKey(key->key); file && key->after) {
+        packs_->DropLfsFile(item.entry.lsn, *file);
+      }
     }
     const auto* add = std::get_if<PackAdd>(&change);
     if (add == nullptr) {

@@ -7,26 +7,11 @@
 #include <utility>
 
 #include "base/bytes.h"
-#include "base/digest.h"
+#include "base/digest_fields.h"
 #include "base/fields.h"
 #include "txn/internal/transaction_state.h"
 
 namespace quorate {
-
-template <>
-struct Fields<Sha256Digest> {
-  static void Visit(auto& archive, auto& digest) {
-    std::string raw(digest.view());
-    archive(raw);
-    if constexpr (std::decay_t<decltype(archive)>::kReads) {
-      if (raw.size() == digest.bytes.size()) {
-        std::ranges::copy(raw, digest.bytes.begin());
-      } else {
-        archive.Fail();
-      }
-    }
-  }
-};
 
 template <>
 struct Fields<git::ObjectId> {

@@ -9,6 +9,7 @@
 
 #include "txn/internal/formats/state_codec.h"
 #include "txn/internal/verification/window_keys.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::txn::internal {
 namespace {
@@ -233,7 +234,16 @@ void Verification::ChoosePacks() {
 void Verification::CountPacks() {
   std::uint64_t added = 0;
   for (std::size_t i = 0; i < verdict_.packs.size(); ++i) {
-    added += verdict_.packs[i] ? transaction_.packs[i].pack.record().size : 0;
+    const objects::PackRecord& pack = transaction_.packs[i].pack.record();
+    added += verdict_.packs[i] && pack.kind != objects::PackKind::kLfsFile ? pack.size : 0;
+  }
+  // An LFS file counts by its record, because its bytes may be in a bucket, or come back from there.
+  for (const Change& change : verdict_.changes) {
+    const auto* const key = std::get_if<KeyChange>(&change);
+    if (key != nullptr && !key->before && key->after && key->key.starts_with(kLfsFilePrefix)) {
+      const Result<LfsFile> file = ParseLfsFile(key->key, *key->after);
+      added += file ? file->size : 0;
+    }
   }
   const auto newer = added == 0 ? std::nullopt : Newer(UserWindowKey(kUsageKey));
   if (added == 0 || (!newer && !transaction_.usage)) {

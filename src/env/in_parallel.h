@@ -1,4 +1,4 @@
-// Works on several repositories at once.
+// InParallel() runs a few calls at once, for work that mostly waits for a disk or a bucket.
 #pragma once
 
 #include <algorithm>
@@ -10,17 +10,17 @@
 #include "base/result.h"
 #include "env/thread.h"
 
-namespace quorate::exporter {
+namespace quorate::env {
 
 // Calls `work` with each number below `count`. After an error no further call begins. Blocks.
 inline Status InParallel(std::size_t count, const std::function<Status(std::size_t)>& work) {
   constexpr std::size_t kThreads = 6;  // As in a restore.
   std::atomic<std::size_t> next = 0;
   std::vector<Status> ends(std::min(kThreads, count));
-  std::vector<env::Thread> threads;
+  std::vector<Thread> threads;
   threads.reserve(ends.size());
   for (Status& end : ends) {
-    threads.emplace_back("export", [&next, &work, count, end = &end] {
+    threads.emplace_back("parallel", [&next, &work, count, end = &end] {
       for (std::size_t i = next++; i < count && *end; i = next++) {
         *end = work(i);
       }
@@ -32,4 +32,4 @@ inline Status InParallel(std::size_t count, const std::function<Status(std::size
   return failed == ends.end() ? Ok() : *failed;
 }
 
-}  // namespace quorate::exporter
+}  // namespace quorate::env

@@ -61,6 +61,8 @@ ACCEPTED: dict[str, Object] = {
     "one machine and the longest name": {"antiAffinity": "preferred", "fullnameOverride": "n" * 40, "ssh": ON, "certManager": ON},
     "a restore from a bucket": {"archive": BUCKET, "restore": {"from": "s3://backups/old", "extraArgs": ["--until=2026-12-18 17:00"]}},
     "a restore from a volume": {"archive": {"existingClaim": "archive", "target": "/mnt/archive/new"}, "restore": {"from": "/mnt/archive/old"}},
+    "LFS files in a bucket": {"lfs": {"target": "s3://assets/git", "cacheBytes": 2**34, "keySecret": "key", "s3": {"existingSecret": "s3"}}},
+    "a restore of LFS files to a volume": {"lfs": {"existingClaim": "lfs", "target": "/mnt/lfs/new"}, "restore": {"from": "s3://backups/old"}},
 }
 
 # Each with a word of the expected message.

@@ -119,6 +119,21 @@ archive:
     # A Secret with a file of AWS credentials in `credentials`. Empty: credentials from `extraEnv`, or the ServiceAccount's role.
     existingSecret: ""
 
+lfs:
+  # Where LFS files move: s3://BUCKET/PREFIX, or a folder below /mnt/lfs with `existingClaim`. Empty: they stay on the pods' volumes.
+  target: ""
+  # The most that each pod caches on its volume. Null: the server's default.
+  cacheBytes: null
+  # Redirects downloads to signed links that last for so long, such as 5m. Empty: no links.
+  linkLifetime: ""
+  # These mean the same as in `archive`. The claim is mounted at /mnt/lfs.
+  existingClaim: ""
+  keySecret: ""
+  s3:
+    endpoint: ""
+    region: ""
+    existingSecret: ""
+
 restore:
   # The archive to restore, which is read with the settings of `archive`. While this is set, a Job runs instead of the nodes.
   from: ""

@@ -26,6 +26,23 @@
   {{- end -}}
 {{- end -}}
 
+{{- /* `helm upgrade --reuse-values` from an earlier chart has no `lfs`. */ -}}
+{{- if (.Values.lfs).target -}}
+  {{- $lfs := .Values.lfs -}}
+  {{- $keys := dict "target" $lfs.target "link_lifetime" $lfs.linkLifetime "s3_endpoint" ($lfs.s3).endpoint "s3_region" ($lfs.s3).region -}}
+  {{- $_ := set $keys "key_file" (and $lfs.keySecret "/etc/quorate/lfs-key/key") -}}
+  {{- $_ := set $keys "s3_credentials" (and ($lfs.s3).existingSecret "/etc/quorate/lfs-s3/credentials") -}}
+  {{- $_ := set $config "lfs" dict -}}
+  {{- range $key, $value := $keys -}}
+    {{- if $value -}}
+      {{- $_ := set $config.lfs $key $value -}}
+    {{- end -}}
+  {{- end -}}
+  {{- if not (kindIs "invalid" $lfs.cacheBytes) -}}
+    {{- $_ := set $config.lfs "cache_bytes" (int64 $lfs.cacheBytes) -}}
+  {{- end -}}
+{{- end -}}
+
 {{- $own := fromToml .Values.config -}}
 {{- with $own.Error -}}
   {{- fail (printf "config is not valid TOML: %s" .) -}}

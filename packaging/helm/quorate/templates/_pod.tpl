@@ -75,6 +75,15 @@ resources:
 {{- if .Values.archive.s3.existingSecret }}
 - {name: s3, mountPath: /etc/quorate/s3, readOnly: true}
 {{- end }}
+{{- if (.Values.lfs).existingClaim }}
+- {name: lfs, mountPath: /mnt/lfs}
+{{- end }}
+{{- if (.Values.lfs).keySecret }}
+- {name: lfs-key, mountPath: /etc/quorate/lfs-key, readOnly: true}
+{{- end }}
+{{- if ((.Values.lfs).s3).existingSecret }}
+- {name: lfs-s3, mountPath: /etc/quorate/lfs-s3, readOnly: true}
+{{- end }}
 {{- range .Values.extraVolumeMounts }}
 - {{ toJson . }}
 {{- end }}
@@ -92,6 +101,16 @@ resources:
 {{- end }}
 {{- with .Values.archive.s3.existingSecret }}
 {{ include "quorate.secretVolume" (list "s3" .) }}
+{{- end }}
+{{- with (.Values.lfs).existingClaim }}
+- name: lfs
+  persistentVolumeClaim: {claimName: {{ quote . }}}
+{{- end }}
+{{- with (.Values.lfs).keySecret }}
+{{ include "quorate.secretVolume" (list "lfs-key" .) }}
+{{- end }}
+{{- with ((.Values.lfs).s3).existingSecret }}
+{{ include "quorate.secretVolume" (list "lfs-s3" .) }}
 {{- end }}
 {{- range .Values.extraVolumes }}
 - {{ toJson . }}

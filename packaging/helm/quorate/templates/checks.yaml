@@ -24,13 +24,17 @@
 {{- if .Values.archive.existingClaim }}
   {{- $mounts = append $mounts (dict "mountPath" "/mnt/archive") }}
 {{- end }}
-{{- range $folder := list .Values.archive.target .Values.restore.from }}
+{{- if (.Values.lfs).existingClaim }}
+  {{- $mounts = append $mounts (dict "mountPath" "/mnt/lfs") }}
+{{- end }}
+{{- range $place := list (list "archive" .Values.archive.target) (list "archive" .Values.restore.from) (list "lfs" ((.Values.lfs).target | default "")) }}
+  {{- $folder := last $place }}
   {{- $mounted := false }}
   {{- range $mounts }}
     {{- $mounted = or $mounted (hasPrefix (printf "%s/" (clean .mountPath)) (printf "%s/" $folder)) }}
   {{- end }}
   {{- if and (hasPrefix "/" $folder) (not $mounted) }}
-    {{- fail (printf "the archive %s is on no shared volume: set archive.existingClaim, and use a folder below /mnt/archive" $folder) }}
+    {{- fail (printf "the folder %[1]s is on no shared volume: set %[2]s.existingClaim, and use a folder below /mnt/%[2]s" $folder (first $place)) }}
   {{- end }}
 {{- end }}
 

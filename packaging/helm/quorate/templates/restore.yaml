@@ -1,4 +1,5 @@
 {{- if .Values.restore.from }}
+{{- $hasBucket := ((include "quorate.config" . | fromToml).lfs).target }}
 {{- $claim := printf "data-%s-0" (include "quorate.name" .) }}
 # The StatefulSet finds this claim by its name, and gives it to the first pod.
 apiVersion: v1
@@ -24,6 +25,10 @@ spec:
     metadata:
       labels:
         {{- include "quorate.podLabels" (list . "restore") | nindent 8 }}
+      {{- if $hasBucket }}
+      annotations:
+        quorate/config: {{ include "quorate.config" . | quote }}
+      {{- end }}
     spec:
       {{- include "quorate.pod" . | nindent 6 }}
       restartPolicy: Never
@@ -40,6 +45,9 @@ spec:
             - {{ printf "--%s=%s" (replace "_" "-" $key) . | quote }}
             {{- end }}
             {{- end }}
+            {{- if $hasBucket }}
+            - --config=/etc/quorate/config/quorate.toml
+            {{- end }}
             {{- range .Values.restore.extraArgs }}
             - {{ quote . }}
             {{- end }}
@@ -49,7 +57,16 @@ spec:
           resources: {{ toJson .Values.resources }}
           volumeMounts:
             {{- include "quorate.storageMounts" . | nindent 12 }}
+            {{- if $hasBucket }}
+            - {name: config, mountPath: /etc/quorate/config, readOnly: true}
+            {{- end }}
       volumes:
+        {{- if $hasBucket }}
+        - name: config
+          downwardAPI:
+            items:
+              - {path: quorate.toml, fieldRef: {fieldPath: "metadata.annotations['quorate/config']"}}
+        {{- end }}
         - name: data
           persistentVolumeClaim: {claimName: {{ $claim }}}
         {{- include "quorate.storageVolumes" . | nindent 8 }}

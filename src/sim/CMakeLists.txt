@@ -78,11 +78,11 @@ set_source_files_properties(${year} PROPERTIES UNITY_GROUP year)
 set(capacity cluster/capacity.cc cluster/disk_space.cc)
 set_source_files_properties(${capacity} PROPERTIES UNITY_GROUP capacity)
 add_executable(cluster_seeds ${year} ${capacity} cluster/children.cc cluster/main.cc cluster/simulate.cc cluster/lock_check.cc register_check.cc runtime/seed_runner.cc cluster/bugs.cc cluster/checks.cc cluster/client.cc cluster/client_lfs.cc cluster/disk.cc
-                           cluster/events.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/run_state.cc
+                           cluster/events.cc cluster/lfs_bucket.cc cluster/log.cc cluster/losses.cc cluster/machines.cc cluster/members.cc cluster/node.cc cluster/overlaps.cc cluster/run_state.cc
                            cluster/grey_check.cc cluster/grey_faults.cc cluster/read_replicas.cc cluster/requests.cc cluster/takeovers.cc cluster/volume.cc
                            cluster/rare_faults.cc cluster/archive.cc cluster/followers.cc cluster/receiver.cc cluster/restore.cc cluster/rules.cc runtime/synced_files.cc)
 set_target_properties(cluster_seeds PROPERTIES ENABLE_EXPORTS ON)  # Shared libraries call its functions, too.
-target_link_libraries(cluster_seeds PRIVATE quorate_scheduler quorate::archive quorate::cluster quorate::hooks quorate::service nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
+target_link_libraries(cluster_seeds PRIVATE quorate_scheduler quorate::archive quorate::cluster quorate::hooks quorate::offload quorate::service nlohmann_json::nlohmann_json quorate::env_testing quorate::git_testing quorate::kv_testing quorate::peer_testing)
 quorate_precompile(cluster_seeds)
 quorate_unity(cluster_seeds)
 add_test(NAME cluster_sim.quick COMMAND cluster_seeds --seeds 1..24 --jobs 2)
@@ -98,6 +98,10 @@ if(NOT QUORATE_SANITIZE)  # There, time is real.
   set_tests_properties(cluster_sim.read_replicas PROPERTIES LABELS "sim;extended" PROCESSORS 2 TIMEOUT 1800)
   add_test(NAME cluster_sim.read_replicas_seeds COMMAND cluster_seeds --read-replicas --seeds 25..300 --jobs 2)
   set_tests_properties(cluster_sim.read_replicas_seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
+  add_test(NAME cluster_sim.lfs_bucket COMMAND cluster_seeds --lfs-bucket --seeds 1..16 --jobs 2)
+  set_tests_properties(cluster_sim.lfs_bucket PROPERTIES LABELS "sim;extended" PROCESSORS 2 TIMEOUT 1800)
+  add_test(NAME cluster_sim.lfs_bucket_seeds COMMAND cluster_seeds --lfs-bucket --seeds 17..200 --jobs 2)
+  set_tests_properties(cluster_sim.lfs_bucket_seeds PROPERTIES LABELS slow PROCESSORS 2 TIMEOUT 7200)
   add_test(NAME cluster_sim.year COMMAND cluster_seeds --year --seeds 1..3 --jobs 2)
   set_tests_properties(cluster_sim.year PROPERTIES LABELS "sim;extended" PROCESSORS 2 TIMEOUT 1800)
   add_test(NAME cluster_sim.years COMMAND cluster_seeds --year --seeds 4..100 --jobs 2)

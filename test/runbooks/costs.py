@@ -39,9 +39,11 @@ def object_bytes(cluster):
     return max(sum(size for path, size in node.files().items() if "/partitions/" in path) for node in cluster.nodes)
 
 
-def check_costs(cluster, budget, data, moved, seconds, pushed):
+def check_costs(cluster, budget, data, in_lfs_bucket, moved, seconds, pushed):
     for kind, count in moved.items():
-        limit = OVERHEAD * getattr(budget, kind) * data + 2 * (pushed + SLACK_BYTES) + seconds * IDLE_BYTES_PER_SECOND
+        # The archive has the files of the LFS bucket too, but only an import sends them between nodes.
+        copied = data + (0 if kind == "between_nodes" and budget is not BUDGETS["export_and_import"] else in_lfs_bucket)
+        limit = OVERHEAD * getattr(budget, kind) * copied + 2 * (pushed + SLACK_BYTES) + seconds * IDLE_BYTES_PER_SECOND
         need(count <= limit, f"{count} bytes have moved {kind.replace('_', ' ')}, and {limit:.0f} are allowed")
     limit = data + pushed + SLACK_BYTES + OVERHEAD * budget.unshared * sizes.INHERITED_BYTES
     # A replaced replica, and the packs before a repack, go a little later.

@@ -38,7 +38,7 @@ def repair_damage(company):
     with company.clients_pushing():
         cluster.follow("nodes", "quorate cluster health --wait --stop ID", {"ID": node.id()})
         node.stop()
-        for pattern in ("objects/pack/*.pack", "lfs/*/*"):
+        for pattern in ["objects/pack/*.pack", *([] if cluster.has_lfs_bucket else ["lfs/*/*"])]:
             for name in company.random.sample(["team/art", "team/tool", "bob/tool", "platform/sha256"], 2):
                 damage(company, node, partition_of(cluster, name), pattern)
         node.start(takes_clients=False)  # The request that meets the damage may fail.
@@ -102,9 +102,10 @@ def restore_everything(company):
     for node in cluster.nodes:
         node.lose()
     first = Node(cluster)
-    values = encrypted_archive(cluster) | {"/var/lib/quorate": first.data}
-    cluster.follow("restoring", "sudo -u quorate quorate restore /mnt/backup/quorate --data /var/lib/quorate", values)
+    values = encrypted_archive(cluster)
     cluster.begin_archive()
+    values["/var/lib/quorate"] = f"{first.data}{cluster.lfs_options()}"
+    cluster.follow("restoring", "sudo -u quorate quorate restore /mnt/backup/quorate --data /var/lib/quorate", values)
     first.start()
     with company.clients_pushing():
         cluster.grow_to(3)
@@ -126,7 +127,7 @@ def export_and_import(company):
     for partition in partitions:
         damage(company, nodes[0], partition, "objects/pack/*.pack")
     for node in nodes:
-        values, statuses = {"/var/lib/quorate": node.data, "/srv/rescue": of_nodes}, (0, 1) if node is nodes[0] else (0,)
+        values, statuses = {"/var/lib/quorate": node.data, "/srv/rescue": f"{of_nodes}{cluster.lfs_options()}"}, (0, 1) if node is nodes[0] else (0,)
         cluster.follow("exporting", "quorate export /var/lib/quorate --to /srv/rescue", values, statuses=statuses)
         for name, repository in company.repositories.items():
             for folder in of_nodes.glob(f"{name}.git%incomplete"):
@@ -154,6 +155,8 @@ def purge(company):
         site.push(cluster.any_node())
         fork = company.fork(site.name, f"ann/site-{number}")
         cluster.await_archive()
+        if cluster.has_lfs_bucket:  # The cache has the secret then.
+            compare_repository(cluster, site)
         for secret in secrets:
             need(any(list(files_with([secret], node)) for node in cluster.nodes), "the search does not find a secret before its purge")
         purge_from(cluster, site, says=fork.name)

@@ -34,6 +34,15 @@ s3_endpoint = "{endpoint}"
 s3_credentials = "{folder}/credentials"
 keep = "30d"
 """
+# The short grace lets the collector delete while the runbooks run.
+LFS_CONFIG = """[lfs]
+target = "s3://backups/lfs-after-{machines}-machines"
+key_file = "{folder}/backup.key"
+s3_endpoint = "{endpoint}"
+s3_credentials = "{folder}/credentials"
+cache_bytes = 4000000
+grace = "30s"
+"""
 
 
 class Node(launcher.Node):
@@ -103,7 +112,8 @@ class Node(launcher.Node):
 
 
 class Installation:
-    def __init__(self, folder, random, disks):
+    def __init__(self, folder, random, disks, has_lfs_bucket):
+        self.has_lfs_bucket = has_lfs_bucket
         self.folder, self.random, self.disks, self.token = folder, random, disks, None
         self.machines, self.neighbours = [], []
         self.undescribed = set()  # The walk's client fills it. Runbooks omit ".git", which the description does not.
@@ -118,6 +128,7 @@ class Installation:
             self.neighbours.append(subprocess.Popen([sys.executable, scripts / "old_server.py", self.folder], stdout=subprocess.PIPE, stderr=log))
         self.other_server = self.neighbours[-1].stdout.readline().decode().strip()
         url = wait_for("the bucket", lambda: endpoint.exists() and endpoint.read_text())
+        self.lfs_endpoint = url  # Its bytes do not count as those of the archive.
         self.endpoint = "http://" + self.bucket_link.relay(url.removeprefix("http://"))
         self.provider = Neighbours()
         (self.folder / "backup.key").write_text(self.random.randbytes(32).hex())
@@ -125,6 +136,20 @@ class Installation:
     def begin_archive(self):
         self.archive = f"s3://backups/after-{len(self.machines)}-machines"
         self.config = CONFIG.format(archive=self.archive, folder=self.folder, endpoint=self.endpoint, issuer=self.provider.url)
+        if self.has_lfs_bucket:
+            self.config += LFS_CONFIG.format(machines=len(self.machines), folder=self.folder, endpoint=self.lfs_endpoint)
+
+    def lfs_options(self):
+        """For the commands that run without a server."""
+        (self.folder / "lfs.toml").write_text(self.config)
+        return " --config lfs.toml" if self.has_lfs_bucket else ""
+
+    def await_lfs_bucket(self):
+        """Returns the bytes of the files that are in the bucket, once all are."""
+        if self.has_lfs_bucket:
+            wait_for("the LFS files to move", lambda: self.any_node().api("/lfs/bucket")["files_on_disks"] == 0)
+            wait_for("the nodes to drop them", lambda: not any(any(node.data.glob("partitions/[0-9]*/lfs/??/*")) for node in self.nodes))
+        return self.any_node().api("/lfs/bucket")["bytes_in_bucket"]
 
     def archive_options(self):
         return f"{self.archive} --s3-endpoint {self.endpoint} --s3-credentials credentials"

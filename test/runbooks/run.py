@@ -66,8 +66,8 @@ def take_step(company, step, options):
     for name, generator in [("data", company.random), ("nodes", cluster.random)]:  # Waiting draws more numbers in some runs.
         generator.seed(f"{options.seed} {step.__name__} {name}")
     if budget := BUDGETS.get(step.__name__):
-        data = object_bytes(cluster)
-        cluster.disks.fit(budget.added * data)
+        in_bucket, data = cluster.await_lfs_bucket(), object_bytes(cluster)
+        cluster.disks.fit(budget.added * data + (in_bucket if step is LAST else 0))  # An import uploads all files.
     began, before = time.monotonic(), cluster.bytes_moved()
     company.pushed_meanwhile.clear()
     step(company)
@@ -80,7 +80,7 @@ def take_step(company, step, options):
     wait_for("sleeping repositories", lambda: all(node.open_repositories() < len(company.repositories) for node in cluster.nodes))
     print(f"{seconds:8.0f}", *(f"{count / 2**20:13.1f}" for count in moved.values()), *(f"{count / 2**20:7.1f}" for count in disks))
     if budget:
-        check_costs(cluster, budget, data, moved, seconds, pushed)
+        check_costs(cluster, budget, data, in_bucket, moved, seconds, pushed)
     if options.figures:
         with options.figures.open("a") as file:
             print(
@@ -118,7 +118,7 @@ def main():
     sys.stdout.reconfigure(line_buffering=True)
     signal.signal(signal.SIGTERM, signal.default_int_handler)
     folder, has_passed = make_folder("runbooks"), False
-    cluster = Installation(folder, random.Random(options.seed), disks)
+    cluster = Installation(folder, random.Random(options.seed), disks, has_lfs_bucket=options.seed % 2 == 0)
     try:
         prepare_environment(folder, options.binary)
         follow_runbooks(cluster, options)

@@ -82,6 +82,11 @@ constexpr auto kBugs = std::to_array<ClusterBug>({
        options.often = "prune";
        injected_bugs.prune_needed_lfs_files = true;
      }},
+    {"deleted-lfs-copy", "the bucket loses a copy that a repository names", 10,
+     [](ClusterRunOptions& options) {
+       options.lfs_bucket = true;
+       injected_bugs.overlook_lfs_names = true;
+     }},
     {"two-lock-owners", "a lock replaces one that was taken meanwhile", 40,
      [](ClusterRunOptions& options) {
        options.busy = true;

@@ -84,6 +84,7 @@ class SimulatedClient {
   Status ToggleLock(NodeLife& life, cluster::Repository& open, SimulatedRepository& repository);
   Result<std::optional<txn::LfsLock>> ReadLock(NodeLife& life, cluster::Repository& open,
                                                SimulatedRepository& repository);
+  Status CheckLfsCopies(NodeLife& life, cluster::Repository& open, SimulatedRepository& repository);
   Result<std::string> CheckLfs(NodeLife& life, cluster::Repository& open,
                                SimulatedRepository& repository);
 

@@ -102,6 +102,9 @@ Result<git::LfsPointer> SimulatedClient::Upload(NodeLife& life, SimulatedReposit
   constexpr std::size_t kBesideLogBytes = 129 << 10;
   std::string bytes = std::to_string(prng_.Next());
   bytes.resize(prng_.OneIn(8) ? kBesideLogBytes : 20 + prng_.Below(200), '.');
+  if (place_.lfs_bucket != nullptr && prng_.OneIn(2)) {
+    bytes = fmt::format("common file {}", prng_.Below(4));  // Repositories share its copy.
+  }
   const git::LfsPointer file{.id = Sha256(bytes), .size = bytes.size()};
   QUORATE_TRY(SendLfsFile(life, repository, bytes));
   ++place_.acknowledged;
@@ -114,7 +117,13 @@ Result<git::LfsPointer> SimulatedClient::Upload(NodeLife& life, SimulatedReposit
 Result<std::optional<git::LfsPointer>> SimulatedClient::ChooseLfsFile(
     NodeLife& life, SimulatedRepository& repository) {
   constexpr std::size_t kRecent = 3;
-  if (prng_.OneIn(6)) {
+  if (place_.lfs_bucket != nullptr) {
+    QUORATE_TRY(
+        Send(life, repository, service::Effect::kReads, [&](const ServedRequest& at) -> Status {
+          return CheckLfsCopies(at.life, *at.open, repository);
+        }));
+  }
+  if (prng_.OneIn(place_.lfs_bucket == nullptr ? 6 : 2)) {
     return std::optional(QUORATE_TRY(Upload(life, repository)));
   }
   std::unique_lock lock(repository.mutex);
@@ -213,12 +222,29 @@ Result<std::string> SimulatedClient::CheckLfs(NodeLife& life, cluster::Repositor
     }
   }
   QUORATE_TRY(txn::ForEachLfsFile(current, [&](const txn::LfsFile& file) {
-    if (const Status whole = CheckLfsBytes(open, file.id); !whole) {
+    if (const Status whole = file.is_in_bucket() ? Ok() : CheckLfsBytes(open, file.id); !whole) {
       Validate(life, repository.name, whole.error().ToString());
     }
     return Ok();
   }));
+  QUORATE_TRY(place_.lfs_bucket == nullptr ? Ok() : CheckLfsCopies(life, open, repository));
   return DescribeLfs(current);
+}
+
+// A purge does not wait for readers, so a missing copy counts only if a later snapshot still names it.
+Status SimulatedClient::CheckLfsCopies(NodeLife& life, cluster::Repository& open,
+                                       SimulatedRepository& repository) {
+  const txn::Snapshot current = QUORATE_TRY(ReadCurrent(life, open));
+  return txn::ForEachLfsFile(current, [&](const txn::LfsFile& file) -> Status {
+    if (!file.is_in_bucket() || repository.forgiven || place_.lfs_bucket->Has(file)) {
+      return Ok();
+    }
+    if (QUORATE_TRY(txn::FindLfsFile(QUORATE_TRY(ReadCurrent(life, open)), file.id)) == file) {
+      Validate(life, repository.name,
+               fmt::format("the bucket has lost LFS file {}", file.id.ToHex()));
+    }
+    return Ok();
+  });
 }
 
 Result<std::string> SimulatedClient::ReadLfs(NodeLife& life, SimulatedRepository& repository) {

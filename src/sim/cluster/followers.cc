@@ -19,7 +19,8 @@ SimulatedFollowers::SimulatedFollowers(NodeLife& life, ClientTargets& targets)
                  .random = life.world().random,
                  .logger = life.logger(),
                  .metrics = life.world().metrics,
-                 .restore_test = NewRestoreTestRunner(targets, "expiry")}),
+                 .restore_test = NewRestoreTestRunner(targets, "expiry"),
+                 .read_from_bucket = life.NewLfsReader()}),
       scripts_({}, {.files = life.disk(), .children = life.world().children, .pool = hooks_pool_}) {
   archiver_.Start();
   if (targets.keep.count() > 0) {

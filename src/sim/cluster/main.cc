@@ -27,12 +27,13 @@ namespace {
 
 constexpr std::string_view kUsage =
     "usage: cluster_seeds --seeds A..B [--jobs J] [--events N] [--often EVENT] [--bug NAME]\n"
-    "                   [--grey] [--read-replicas] [--year] [--capacity]\n"
+    "                   [--grey] [--read-replicas] [--year] [--capacity] [--lfs-bucket]\n"
     "                   [--log] [--twice] [--kernel-threads]\n"
     "       cluster_seeds --bugs [--jobs J]      shows that each planted bug is noticed\n"
     "       --events: so many befall the cluster. --log: prints the log of a good story, too\n"
     "       --year: a year passes with a server's periods, and every job must run by itself\n"
     "       --capacity: pushes fill the disks, and must return after one way out\n"
+    "       --lfs-bucket: LFS files move to a folder that fails, and are recalled and purged\n"
     "       --twice: plays all again, and fails if anything goes differently\n"
     "       --kernel-threads: slower, but a debugger finds each thread\n"
     "       --often: every other event is this one:";
@@ -53,6 +54,7 @@ struct Arguments {
   bool read_replicas = false;
   bool year = false;
   bool capacity = false;
+  bool lfs_bucket = false;
   bool log = false;
   bool twice = false;
   bool kernel_threads = false;
@@ -88,6 +90,7 @@ std::optional<Arguments> ParseArguments(int argc, char** argv) {
                                    {"--read-replicas", &arguments.read_replicas},
                                    {"--year", &arguments.year},
                                    {"--capacity", &arguments.capacity},
+                                   {"--lfs-bucket", &arguments.lfs_bucket},
                                    {"--bugs", &arguments.all_bugs},
                                    {"--twice", &arguments.twice},
                                    {"--kernel-threads", &arguments.kernel_threads}},
@@ -100,7 +103,9 @@ std::optional<Arguments> ParseArguments(int argc, char** argv) {
   const bool fits =
       (!arguments.year && !arguments.capacity) ||
       (arguments.year != arguments.capacity && !arguments.grey && arguments.often.empty());
-  return good && known && fits ? std::optional(arguments) : std::nullopt;
+  const bool has_events = !arguments.year && !arguments.capacity && !arguments.grey;
+  return good && known && fits && (has_events || !arguments.lfs_bucket) ? std::optional(arguments)
+                                                                        : std::nullopt;
 }
 
 std::string LogOf(const env::TemporaryFolder& folder, std::uint64_t seed) {
@@ -126,7 +131,8 @@ SeedsDone Play(const Arguments& arguments, const env::TemporaryFolder& folder) {
                                               .grey = arguments.grey,
                                               .year = arguments.year,
                                               .capacity = arguments.capacity,
-                                              .read_replicas = arguments.read_replicas};
+                                              .read_replicas = arguments.read_replicas,
+                                              .lfs_bucket = arguments.lfs_bucket};
                     std::filesystem::create_directory(options.folder);
                     if (arguments.bug != nullptr) {
                       arguments.bug->inject(options);

@@ -9,6 +9,7 @@
 #include "env/testing/manual_env.h"
 #include "kv/rocksdb_store.h"
 #include "sim/cluster/followers.h"
+#include "sim/cluster/lfs_bucket.h"
 
 namespace quorate::sim {
 namespace {
@@ -47,7 +48,7 @@ class LentStore final : public kv::Store {
 void End(const std::shared_ptr<NodeLife>& life, std::chrono::milliseconds timeout) {
   for (; life.use_count() > 1; timeout -= std::chrono::milliseconds(1)) {
     if (timeout == std::chrono::milliseconds(0)) {
-      life->node().GiveUp();
+      life->GiveUp();
     }
     std::this_thread::sleep_for(std::chrono::milliseconds(timeout.count() < 0 ? 20 : 1));
   }
@@ -67,22 +68,35 @@ NodeLife::NodeLife(std::string data, std::string name, RunLog& log)
 
 NodeLife::~NodeLife() = default;
 
-Status NodeLife::Open(ClientTargets* targets) {
+Status NodeLife::Open(ClientTargets* targets, SimulatedBucket* bucket) {
   world_.node =
       QUORATE_TRY(cluster::Node::Open(world_.options, world_.EnvWith(disk_, children_, logger_)));
+  if (bucket != nullptr) {
+    env::ThreadPool& jobs = lfs_jobs_.emplace(
+        env::ThreadPoolOptions{.name = "lfs", .threads = offload::LfsBucket::kThreads + 1});
+    lfs_bucket_ =
+        QUORATE_TRY(offload::LfsBucket::Start(bucket->options(), {.node = node(),
+                                                                  .files = bucket->OpenFor(dead_),
+                                                                  .jobs = jobs,
+                                                                  .fetches = jobs,
+                                                                  .clock = world_.clock,
+                                                                  .logger = logger_,
+                                                                  .metrics = world_.metrics}));
+  }
   service::ServiceOptions options;
   options.views_directory = node().views_directory();
-  layer_ =
-      QUORATE_TRY(service::ServiceLayer::Open(std::move(options), {.node = node(),
-                                                                   .git = requests_,
-                                                                   .cache = requests_,
-                                                                   .commands = requests_,
-                                                                   .timers = world_.timers,
-                                                                   .children = children_,
-                                                                   .files = disk_,
-                                                                   .clock = world_.clock,
-                                                                   .logger = logger_,
-                                                                   .metrics = world_.metrics}));
+  layer_ = QUORATE_TRY(
+      service::ServiceLayer::Open(std::move(options), {.node = node(),
+                                                       .git = requests_,
+                                                       .cache = requests_,
+                                                       .commands = requests_,
+                                                       .timers = world_.timers,
+                                                       .children = children_,
+                                                       .files = disk_,
+                                                       .clock = world_.clock,
+                                                       .logger = logger_,
+                                                       .metrics = world_.metrics,
+                                                       .lfs_bucket = lfs_bucket_.get()}));
   if (targets != nullptr) {
     followers_ = std::make_unique<SimulatedFollowers>(*this, *targets);
   }
@@ -95,6 +109,10 @@ void NodeLife::Close() {
   }
   layer_.reset();
   requests_.Stop();
+  if (lfs_bucket_ != nullptr) {
+    lfs_bucket_->Stop();
+    lfs_jobs_->Stop();
+  }
   world_.Close();
 }
 
@@ -175,7 +193,7 @@ Status SimulatedNode::Start(const std::vector<std::string>& join) {
   }
   configure_(options);
   QUORATE_TRY(FinishRecovery(*life));
-  QUORATE_TRY(life->Open(targets_));
+  QUORATE_TRY(life->Open(targets_, lfs_bucket_));
   life->node().membership().Announce(name_);
   id_ = life->node().id();
   const std::lock_guard lock(mutex_);

@@ -8,6 +8,8 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -15,6 +17,7 @@
 #include "base/testing/prng.h"
 #include "cluster/testing/world.h"
 #include "kv/testing/memory_store.h"
+#include "offload/lfs_bucket.h"
 #include "peer/testing/memory_links.h"
 #include "service/layer.h"
 #include "sim/cluster/children.h"
@@ -24,6 +27,7 @@
 
 namespace quorate::sim {
 
+class SimulatedBucket;
 class SimulatedFollowers;
 struct ClientTargets;
 
@@ -36,7 +40,7 @@ class NodeLife {
   NodeLife(const NodeLife&) = delete;
   NodeLife& operator=(const NodeLife&) = delete;
 
-  Status Open(ClientTargets* targets);
+  Status Open(ClientTargets* targets, SimulatedBucket* bucket);
   void Close();
 
   const std::string& name() const { return name_; }
@@ -48,12 +52,22 @@ class NodeLife {
   env::Logger& logger() { return logger_; }
   // REQUIRES: the simulation run has them.
   SimulatedFollowers& followers() { return *followers_; }
+  offload::LfsBucket& lfs_bucket() { return *lfs_bucket_; }
+  archive::ReadFromBucket NewLfsReader() {
+    return lfs_bucket_ == nullptr ? nullptr : lfs_bucket_->NewReader();
+  }
+  // The stop is requested when the process gives up its requests.
+  std::stop_token ending() const { return ending_.get_token(); }
+  void GiveUp() {
+    ending_.request_stop();
+    node().GiveUp();
+  }
   // From then on nothing that it answers has been heard by anybody.
   void Die() {
-    dead_ = true;
+    *dead_ = true;
     logger_.Mute();
   }
-  bool dead() const { return dead_; }
+  bool dead() const { return *dead_; }
 
  private:
   const std::string name_;
@@ -61,8 +75,11 @@ class NodeLife {
   cluster::World world_;
   SimulatedDisk disk_{world_.disk};
   SimulatedChildren children_;
-  std::atomic<bool> dead_{false};
+  const std::shared_ptr<std::atomic<bool>> dead_ = std::make_shared<std::atomic<bool>>(false);
+  std::stop_source ending_;
   env::ThreadPool requests_{{.name = "git", .threads = 3}};
+  std::optional<env::ThreadPool> lfs_jobs_;
+  std::unique_ptr<offload::LfsBucket> lfs_bucket_;
   std::unique_ptr<service::ServiceLayer> layer_;
   std::unique_ptr<SimulatedFollowers> followers_;
 };
@@ -107,6 +124,7 @@ class SimulatedNode {
 
   // These hold for its later processes, too.
   void SetClock(std::chrono::seconds ahead);
+  void UseLfsBucket(SimulatedBucket* bucket) { lfs_bucket_ = bucket; }
   void SetGitTimes(const SimulatedChildren::Times& times) { git_times_ = times; }
 
   // It has asked for that, or gave up a start for which it needs other nodes. A stop or a power cut ends the wish.
@@ -131,6 +149,7 @@ class SimulatedNode {
   RunLog& log_;
   const Configure configure_;
   ClientTargets* const targets_;
+  SimulatedBucket* lfs_bucket_ = nullptr;
   std::string address_ = name_ + ":7081";  // A name, so it takes over from its former ids.
   NodeId id_{};
   std::chrono::seconds clock_ahead_{};

@@ -78,6 +78,7 @@ void SimulationRun::AddReadReplica() {
   };
   const auto node = std::make_shared<SimulatedNode>(name, options_.folder + "/" + name, store_,
                                                     network_, log_, configure, targets_.get());
+  node->UseLfsBucket(place_.lfs_bucket.get());
   place_.AddReadReplica(node);
   Start(*node);
 }

@@ -16,6 +16,7 @@
 #include "base/testing/prng.h"
 #include "git/object/lfs_pointer.h"
 #include "git/object/object_id.h"
+#include "sim/cluster/lfs_bucket.h"
 #include "sim/cluster/lock_check.h"
 #include "sim/cluster/node.h"
 #include "sim/register_check.h"
@@ -80,6 +81,8 @@ class RunState {
   void Fail(const std::string& what);
   std::optional<std::string> failure() const;
 
+  // Null: LFS files stay on the disks. It is set before the first node starts.
+  std::unique_ptr<SimulatedBucket> lfs_bucket;
   std::atomic<std::uint64_t> acknowledged{0};
   std::atomic<int> disks_meant{0};  // An acknowledged write is on so many at least.
   std::atomic<int> acting{0};       // Clients within a request.

@@ -85,6 +85,9 @@ void SimulationRun::PlayEvents() {
     if (!options_.grey && options_.seed % kRulesOneIn == 0) {
       AddRule(fmt::format("team-{}/", event));
     }
+    if (options_.lfs_bucket) {
+      StirLfsBucket();
+    }
     Happen();
     Work(milliseconds(prng_.Below(1000)));
     Tend();
@@ -102,6 +105,9 @@ void SimulationRun::PlayEvents() {
     Tell("the clients stop");
     if (!options_.grey) {
       CutAllPower();
+    }
+    if (options_.lfs_bucket) {
+      Eventually([this] { return FindUntidyLfsBucket(); });
     }
     CheckEnd();
   }
@@ -175,6 +181,11 @@ std::size_t SimulationRun::ChooseCluster() {
   rest_ = busy ? kBusyRest : kRest;
   if (options_.archives || options_.seed % kArchivesOneIn == 0) {
     targets_ = std::make_unique<ClientTargets>(options_.folder + "/archive");
+  }
+  if (options_.lfs_bucket) {
+    place_.lfs_bucket = std::make_unique<SimulatedBucket>(
+        options_.folder + "/lfs", targets_ == nullptr ? "" : options_.folder + "/archive",
+        prng_.Next());
   }
   Tell(
       fmt::format("seed {}: {} nodes, which keep {} bytes of log for others, and packs of {} bytes "
@@ -257,6 +268,7 @@ SimulatedNode& SimulationRun::AddNode() {
         }
       },
       targets_.get());
+  node->UseLfsBucket(place_.lfs_bucket.get());
   place_.Add(node);
   return *node;
 }
@@ -317,6 +329,10 @@ void SimulationRun::Repair() {
   RepairMachines();
   if (targets_ != nullptr) {
     targets_->archive.away = false;
+  }
+  if (options_.lfs_bucket) {
+    place_.lfs_bucket->away = false;
+    place_.lfs_bucket->steady = true;
   }
   for (const bool empty : {false, true}) {
     for (const auto& node : place_.all_nodes()) {

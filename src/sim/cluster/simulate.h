@@ -27,6 +27,7 @@ struct ClusterRunOptions {
   bool busy = false;           // Whatever the seed: RocksDB, and clients that hardly rest.
   bool archives = false;       // Whatever the seed: an archive and a webhook.
   bool read_replicas = false;  // The cluster has some, and the events of read_replicas.cc.
+  bool lfs_bucket = false;     // LFS files move to a folder (lfs_bucket.h).
   std::function<void(cluster::NodeOptions&)> inject{};  // Changes the options of each node.
 };
 

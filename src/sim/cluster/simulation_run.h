@@ -234,6 +234,10 @@ class SimulationRun {
   void AddRule(const std::string& prefix);
   std::string FindMissingRule() const;
 
+  // lfs_bucket.cc
+  void StirLfsBucket();
+  std::string FindUntidyLfsBucket();
+
   // restore.cc
   void AddWebhook();
   void AddQuota();

@@ -33,6 +33,7 @@ from jobs import job_rows
 from large import large_rows
 from launcher import Failure
 from lfs import lfs_rows
+from lfs_bucket import lfs_bucket_rows
 from measure import Bench, Engine
 from million import million_rows
 from monorepo import make_monorepo
@@ -54,9 +55,9 @@ from cluster import Sizes, compare_cluster
 
 PARTS = ("push", "syncs", "modes", "lsrefs", "manyrefs", "fetch", "create", "memory", "engine", "upkeep", "cluster",
          "replicas", "backup", "forks", "pruning", "access", "rules", "own", "day", "fleet", "queries", "lfs", "fairness", "large",
-         "jobs", "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million", "width")
+         "jobs", "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million", "width", "bucket")
 PARTS_WITH_OWN_SERVERS = {"cluster", "replicas", "backup", "forks", "pruning", "access", "rules", "queries", "lfs", "fairness", "large", "jobs",
-                          "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million", "width"}
+                          "trips", "gitea", "churn", "writes", "paced", "paced3", "scale", "million", "width", "bucket"}
 PARTS_AGAINST = ("push", "lsrefs", "fetch", "wake", "cluster", "rest")
 QUICK = {"rounds": 1, "seconds": 0.5, "refs": 1000, "clone_megabytes": 2, "push_megabytes": 10, "replica_megabytes": 20, "pushes": 200,
          "repositories": 200, "archived": 20, "failovers": 1, "small": 40, "sleeping": 200, "many": 200, "lfs_megabytes": 20, "lfs_files": 20,
@@ -281,6 +282,8 @@ def compare_with_git(bench: Bench, binary: pathlib.Path, arguments: argparse.Nam
     if "width" in arguments.only:
         width_rows(bench, binary.resolve(), folder.resolve() / "width", servers, arguments.repository.resolve(), arguments.revision,
                    steps=2 if arguments.quick else 40)
+    if arguments.minio and wanted("bucket"):
+        lfs_bucket_rows(bench, binary, arguments.minio.resolve(), folder.resolve() / "bucket", servers, arguments.quick)
     if "trips" in arguments.only:
         round_trip_rows(bench, binary, folder / "trips", servers)
     if "scale" in arguments.only:
@@ -341,6 +344,7 @@ def parse_arguments() -> argparse.Namespace:
     parser.add_argument("--archived", type=int, default=1000, help="small repositories, before they are restored")
     parser.add_argument("--replica-megabytes", type=int, default=300,
                         help="of the repository whose replica was away, or that is restored, forked, pruned")
+    parser.add_argument("--minio", type=pathlib.Path, help="the program of MinIO, for the part bucket")
     parser.add_argument("--lfs-megabytes", type=int, default=2000, help="of the large LFS file")
     parser.add_argument("--lfs-files", type=int, default=1000, help="of the repository whose replica misses one")
     parser.add_argument("--failovers", type=int, default=10, help="of each kind")
@@ -374,6 +378,8 @@ def parse_arguments() -> argparse.Namespace:
         parser.error("--only own, day, writes, paced, paced3, queries, width: name the repository with --repository FOLDER")
     if (arguments.gitea or "gitea" in arguments.only) and not (arguments.repository and arguments.gitea and os.access(arguments.gitea, os.X_OK)):
         parser.error("the part gitea needs --gitea PROGRAM and --repository FOLDER")
+    if (arguments.minio or "bucket" in arguments.only) and not (arguments.minio and os.access(arguments.minio, os.X_OK)):
+        parser.error("the part bucket needs --minio PROGRAM")
     if arguments.against and not os.access(arguments.against, os.X_OK):
         parser.error(f"--against: {arguments.against} is not a program")
     if arguments.binary and not os.access(arguments.binary, os.X_OK):

@@ -177,7 +177,7 @@ archive::ReadFromBucket LfsBucket::NewReader() {
     return {};
   }
   return [this](const txn::LfsFile& file, const Append& sink) -> Status {
-    const Status read = parts_->files.Read(parts_->files.CopyOf(file), sink);
+    Status read = parts_->files.Read(parts_->files.CopyOf(file), sink);
     if (!read && read.error().code() == Code::kCorruption) {
       parts_->repairs.Suspect(file);
       return Error(Code::kUnavailable, read.error().message());
@@ -202,7 +202,7 @@ archive::WriteToBucket LfsBucket::NewWriter() {
 Result<BucketCheck> LfsBucket::Check(cluster::Repository& repository,
                                      const cluster::CheckOptions& options) {
   std::vector<txn::LfsFile> files;
-  QUORATE_TRY(txn::ForEachLfsFile(QUORATE_TRY(txn::AwaitSnapshot(repository.transactions())),
+  QUORATE_TRY(txn::ForEachLfsFile(QUORATE_TRY(repository.transactions().LocalSnapshot()),
                                   [&files](const txn::LfsFile& file) {
                                     if (file.is_in_bucket()) {
                                       files.push_back(file);
@@ -221,7 +221,10 @@ Result<BucketCheck> LfsBucket::Check(cluster::Repository& repository,
       check.is_complete = false;
       break;
     }
-    if (!*intact) {
+    // A purge does not wait for the check.
+    if (!*intact &&
+        QUORATE_TRY(txn::FindLfsFile(QUORATE_TRY(repository.transactions().LocalSnapshot()),
+                                     files[i].id)) == files[i]) {
       check.damaged.push_back(files[i].id);
     }
   }

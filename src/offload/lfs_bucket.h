@@ -93,7 +93,7 @@ class LfsBucket {
   archive::ReadFromBucket NewReader();
   archive::WriteToBucket NewWriter();
 
-  // Reads the copies of a repository.
+  // Reads the copies that this replica names. Needs no majority of the repository.
   Result<BucketCheck> Check(cluster::Repository& repository, const cluster::CheckOptions& options);
   // Runs PurgeCopies() for the named files that the repository has had. Returns nullopt if no bucket can have one.
   Result<std::optional<PurgeOutcome>> Purge(cluster::Repository& repository, const LfsIds& named,

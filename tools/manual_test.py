@@ -184,7 +184,7 @@ class ManualTest(unittest.TestCase):
     def test_only_the_manual_counts_towards_its_limit(self) -> None:
         for name in ("reference/a.md", "internals/a.md", "formats/a.md", "decisions/a.md", "developing.md", "openapi.yaml"):
             self.write(f"{DOCS}/{name}", "not counted")
-        self.write(f"{DOCS}/start/a.md", "word\n" * 49_999)
+        self.write(f"{DOCS}/start/a.md", "word\n" * 54_999)
         self.write(f"{DOCS}/README.md", "last")
         self.assertEqual(self.complaint("manual_words.py"), "")
         self.write(f"{DOCS}/concepts/b.md", "more")

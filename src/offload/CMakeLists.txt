@@ -5,6 +5,7 @@ quorate_module(offload COLD
     block_cache.h
     block_fetcher.h
     bucket_files.h
+    call_fields.h
     calls.h
     census.h
     collector.h
@@ -40,7 +41,7 @@ quorate_module(offload COLD
     records.cc
     repairs.cc
     rivals.cc
-  TESTS block_cache_test.cc bucket_files_test.cc collector_test.cc mover_test.cc
+  TESTS block_cache_test.cc bucket_files_test.cc call_fields_test.cc collector_test.cc mover_test.cc
   TEST_DEPS env_testing
   DEPS base env git objects txn cluster archive
   PRIVATE_EXTERNAL fmt::fmt)

@@ -59,7 +59,8 @@ std::optional<PartitionId> BlockCache::FindWhole(const txn::LfsFile& file) const
   const MutexLock lock(mutex_);
   for (auto one = by_key_.lower_bound({.id = file.id});
        one != by_key_.end() && one->first.id == file.id; ++one) {
-    if ((bytes[one->first.family] += one->second->bytes) == file.size) {
+    bytes[one->first.family] += one->second->bytes;
+    if (bytes[one->first.family] == file.size) {
       return one->first.family;
     }
   }

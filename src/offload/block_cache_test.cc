@@ -88,7 +88,7 @@ class BlockFetcherTest : public BlockCacheTest {
     std::chrono::microseconds WallUnix() const override { return {}; }
     std::atomic<std::chrono::nanoseconds> ahead{std::chrono::hours(1)};
   };
-  ~BlockFetcherTest() override {
+  void TearDown() override {
     answers_.Set();
     pool_.Stop();
   }
@@ -124,6 +124,7 @@ TEST_F(BlockFetcherTest, SharesOneRead) {
 
 TEST_F(BlockFetcherTest, EndsTheWaitForABucketThatHangs) {
   std::vector<env::Future<Result<SharedBlock>>> waiting;
+  waiting.reserve(2ULL * BlockFetcher::kThreads + 1);
   for (std::uint64_t block = 0; block < 2ULL * BlockFetcher::kThreads; ++block) {
     waiting.push_back(Fetch(block));
   }

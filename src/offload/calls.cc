@@ -5,39 +5,10 @@
 #include <optional>
 #include <utility>
 
-#include "base/digest_fields.h"
-#include "base/fields.h"
 #include "cluster/cluster_admin.h"
+#include "offload/call_fields.h"
 
-namespace quorate {
-
-template <>
-struct Fields<txn::LfsFile> {
-  static void Visit(auto& archive, auto& file) { archive(file.id, file.size, file.copy); }
-};
-template <>
-struct Fields<offload::Question> {
-  static void Visit(auto& archive, auto& question) {
-    archive(question.partitions, question.settles, question.lists_all, question.ids,
-            question.forgotten);
-  }
-};
-template <>
-struct Fields<offload::ReplicaFiles> {
-  static void Visit(auto& archive, auto& replica) {
-    auto& tally = replica.tally;
-    archive(replica.applied, tally.files_in_bucket, tally.bytes_in_bucket, tally.files_on_disks,
-            tally.bytes_on_disks, replica.in_bucket);
-  }
-};
-template <>
-struct Fields<offload::Answer> {
-  static void Visit(auto& archive, auto& answer) {
-    archive(answer.unusable, answer.troubles, answer.held, answer.replicas);
-  }
-};
-
-namespace offload {
+namespace quorate::offload {
 
 std::vector<NodeId> ListNodes(const cluster::Node& node, Asked asked) {
   const bool takes_dead = asked == Asked::kAll || asked == Asked::kVoters;
@@ -77,5 +48,4 @@ void AnswerWith(const cluster::Node& node, std::function<Answer(const Question&)
                         });
 }
 
-}  // namespace offload
-}  // namespace quorate
+}  // namespace quorate::offload

@@ -168,12 +168,13 @@ void Mover::ReviewOpen() {
 bool Mover::IsDesignated(const cluster::ScannedReplica& replica) const {
   std::vector<NodeId> voters =
       replica.members ? cluster::NodesOf(replica.members->voters) : std::vector<NodeId>();
-  const MutexLock lock(mutex_);
+  MutexLock lock(mutex_);
+  const std::vector<NodeId> live = live_;
+  lock.Unlock();
   if (voters.empty()) {
-    return live_ == std::vector{place_.node.id()};
+    return live == std::vector{place_.node.id()};
   }
-  std::erase_if(voters,
-                [&live = live_](NodeId voter) { return !std::ranges::contains(live, voter); });
+  std::erase_if(voters, [&live](NodeId voter) { return !std::ranges::contains(live, voter); });
   std::ranges::sort(voters);
   return !voters.empty() && voters[replica.partition.value % voters.size()] == place_.node.id();
 }
@@ -255,7 +256,7 @@ Status Mover::Process(PartitionId partition, const env::Cancelled& cancelled) {
 
 Status Mover::Move(cluster::Repository& repository, Files files) {
   std::vector<archive::BucketCopy> copies(files.size());
-  const Status stored = env::InParallel(files.size(), [&](std::size_t i) -> Status {
+  Status stored = env::InParallel(files.size(), [&](std::size_t i) -> Status {
     copies[i] = QUORATE_TRY(StoreFromDisk(repository, files[i]));
     return Ok();
   });

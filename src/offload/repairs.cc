@@ -99,8 +99,8 @@ Status Repairs::Run() {
 
 Status Repairs::Repair(const txn::LfsFile& file, bool is_first) {
   const std::optional<PartitionId> family = deps_.cache.FindWhole(file);
-  const Status from_cache = family ? RepairFromCache(file, *family)
-                                   : Status(Error(Code::kCorruption, "the cache lacks the file"));
+  Status from_cache = family ? RepairFromCache(file, *family)
+                             : Status(Error(Code::kCorruption, "the cache lacks the file"));
   if (from_cache || from_cache.error().code() != Code::kCorruption) {
     return from_cache;
   }

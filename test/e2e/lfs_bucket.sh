@@ -19,7 +19,7 @@ restart() { stop "$1" && start_member "$1" --config "$work/$2.toml"; }
 # copy_of FILE: prints the path of its copy.
 copy_of() { compgen -G "$bucket/lfs/*/$(lfs_id "$1").[0-9]"; }
 # counts MEMBER NUMBER
-counts() { [[ $(at 1 lfs bucket status --json | lfs_member "$1") == "$2" ]]; }
+counts() { [[ $(curl --silent "${url_of[1]}/api/v1/lfs/bucket") == *"\"$1\":$2,"* ]]; }
 # stored FOLDER: prints the LFS files of the replicas below it.
 stored() { find "$@" -path '*/partitions/*/lfs/*' -type f -size +0 2>/dev/null || true; }
 has_moved() { counts files_on_disks 0 && prints_nothing stored "$work"/data-[1-4]; }

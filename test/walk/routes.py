@@ -14,6 +14,7 @@ from samples import At, Loser, Read, Write, route
 
 REASONS = {
     "PUT /api/v1/cluster/replicas": "A change needs five nodes, and gives each a replica. The simulation sends it during faults.",
+    "PATCH /api/v1/lfs/bucket": "It needs a bucket, whose moves would meet the fault points. The simulation sends it during faults.",
     "POST /api/v1/cluster/recovery": "It needs a lost majority, and replaces the cluster. test/e2e/recover.sh interrupts it at each step.",
 }
 
@@ -391,7 +392,6 @@ SERVER = [
     server_read(f"POST {API}/cluster/leader", f'"leader":{OTHER}', {"partition": "$partition", "node": OTHER}, is_job=True),
     server_read(f"GET {API}/cluster/room", '"missing_bytes":0'),
     server_read(f"GET {API}/lfs/bucket", '"files_in_bucket":0'),
-    server_read(f"PATCH {API}/lfs/bucket", "lfs.target is not set", {"recall": True}, status=400),
     server_read(f"POST {API}/lfs/bucket/adopt", "lfs.target is not set", status=400),
     server_read(f"POST {API}/cluster/finalize", "version"),
     server_read(f"GET {API}/cluster/recovery", "majority", status=409),

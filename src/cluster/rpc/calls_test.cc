@@ -430,6 +430,7 @@ TEST(CallBytesTest, EveryCallIsPinned) {
 TEST(CallBytesTest, EveryTypeWithFieldsIsPinned) {
   const std::string pins = TextOfSource("src/cluster/rpc/calls_test.cc") +
                            TextOfSource("src/mirror/call_fields_test.cc") +
+                           TextOfSource("src/offload/call_fields_test.cc") +
                            TextOfSource("src/service/commands/user_trace_fields_test.cc") +
                            TextOfSource("src/txn/internal/formats/transaction_bytes_test.cc");
   const auto types = FindInSources("src", "\nstruct Fields<", ' ');

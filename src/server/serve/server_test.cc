@@ -51,14 +51,14 @@ TEST_F(ServerTest, StopsEachPartOnceInReverseOrder) {
   config_.backup_target = folder_.path() + "/archive";
   std::filesystem::create_directory(config_.backup_target);
   Start().value()->Stop();
-  EXPECT_THAT(StoppedParts(),
-              ElementsAre("mirrors", "webhooks", "http", "services", "workers", "archive", "node"));
+  EXPECT_THAT(StoppedParts(), ElementsAre("mirrors", "webhooks", "http", "services", "workers",
+                                          "archive", "lfs bucket", "node"));
 }
 
 TEST_F(ServerTest, AFailedStartStopsWhatRunsAndFreesTheDataDirectory) {
   config_.socket = folder_.path() + "/missing/admin.sock";
   ASSERT_FALSE(Start());
-  EXPECT_THAT(StoppedParts(), ElementsAre("services", "workers", "node"));
+  EXPECT_THAT(StoppedParts(), ElementsAre("services", "workers", "lfs bucket", "node"));
   config_.socket = "";
   EXPECT_TRUE(Start());
 }

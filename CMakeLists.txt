@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(quorate VERSION 0.4.0 LANGUAGES CXX C DESCRIPTION "Transactional, replicated Git storage server")
+project(quorate VERSION 0.5.0 LANGUAGES CXX C DESCRIPTION "Transactional, replicated Git storage server")
 
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_CXX_SCAN_FOR_MODULES OFF)  # No source uses C++ modules, and the scan would preprocess each one twice.

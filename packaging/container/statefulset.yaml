@@ -76,7 +76,7 @@ spec:
             matchLabels: {app: quorate}
       containers:
         - name: quorate
-          image: registry.example.org/quorate:0.4.0
+          image: registry.example.org/quorate:0.5.0
           args:
             - serve
             - --data=/var/lib/quorate

@@ -52,6 +52,7 @@ Result<std::unique_ptr<ObjectStore>> ObjectStore::Open(std::string root, git::Ob
   if (!emptied) {
     return std::move(emptied).error().Wrap("open object store " + impl->root);
   }
+  QUORATE_TRY(impl->indexes.RemoveUntrusted());
   QUORATE_TRY(impl->dropped.Load());
   QUORATE_TRY(impl->origin.Load());
   QUORATE_TRY(impl->owner.inventory ? Ok() : impl->inventory.AdoptInfoFiles());

@@ -82,6 +82,9 @@ Result<std::vector<std::string>> StageMultiPackIndex(const IndexLinker& linker) 
   for (const std::string& name : names) {
     QUORATE_TRY(linker.Link(name));
   }
+  if (IsUntrustedBitmap(files, linker.scratch + "/" + stem + ".bitmap")) {
+    return Error(Code::kConflict, "an earlier release has written the bitmap");
+  }
   names.emplace_back(kMultiPackName);
   return names;
 }

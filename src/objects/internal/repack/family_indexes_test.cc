@@ -102,6 +102,49 @@ TEST_P(FamilyIndexesTest, DisputedIndexesDoNotComeBack) {
   EXPECT_EQ(IndexFork(), "");
 }
 
+TEST_P(FamilyIndexesTest, AnIndexOfTheSharedPacksGetsNoIncompleteBitmap) {
+  // The largest pack has a commit whose last file lies in a pack that is too small to count as shared.
+  const git::SmallPush small = Small("small", {tip_});
+  Install(small.pack);
+  IndexOrigin(small.commit);
+  git::PackBuilder builder(GetParam());
+  std::vector<git::TreeItem> items;
+  for (int i = 1000; i < 3000; ++i) {
+    items.push_back({"100644", std::to_string(i), builder.Blob(std::to_string(i))});
+  }
+  items.push_back({"100644", "last", small.blob});
+  const git::ObjectId tip = builder.Commit({.tree = builder.Tree(items), .parents = {}});
+  Install(builder.Finish());
+  IndexOrigin(tip);
+  ASSERT_TRUE(fork_->ShareWith(*store_, PartitionId{1}, newest_));
+  ASSERT_TRUE(files_.RemoveAll(ForkRoot() + "/objects/pack/multi-pack-index"));
+  ASSERT_TRUE(files_.RemoveAll(root() + "/objects/info/commit-graphs/commit-graph-chain"));
+  IndexOrigin(tip, {ForkRoot()});
+  EXPECT_EQ(git::GitRepo(GetParam())
+                .RunOver(store_->objects_directory(), {"rev-list", "--test-bitmap", tip.ToHex()})
+                .status,
+            0);
+}
+
+TEST_P(FamilyIndexesTest, ABitmapOfAnEarlierReleaseIsNeitherLinkedNorKept) {
+  IndexOrigin(tip_);
+  const std::string tips = directory_.path() + "/tips";
+  ASSERT_TRUE(files_.WriteFile(tips, tip_.ToHex() + "\n"));
+  ASSERT_TRUE(files_.RemoveAll(root() + "/objects/pack/multi-pack-index"));
+  ASSERT_EQ(git::GitRepo(GetParam())
+                .RunOver(store_->objects_directory(),
+                         {"multi-pack-index", "write", "--bitmap", "--refs-snapshot=" + tips})
+                .status,
+            0);
+  EXPECT_EQ(IndexFork(), ".graph");
+  Reopen();
+  EXPECT_FALSE(files_.Exists(root() + "/objects/pack/multi-pack-index"));
+  EXPECT_NE(store_->NeedsRepack().value(), RepackNeed::kNone);
+  IndexOrigin(tip_);
+  Reopen();
+  EXPECT_TRUE(files_.Exists(root() + "/objects/pack/multi-pack-index"));
+}
+
 INSTANTIATE_TEST_SUITE_P(Formats, FamilyIndexesTest, kBothFormats, NameOfFormat);
 
 }  // namespace

@@ -1,6 +1,9 @@
 // How a repack renews the multi-pack index and its bitmap.
 #include <algorithm>
+#include <cstdint>
+#include <ranges>
 #include <set>
+#include <utility>
 
 #include "base/injected_bug.h"
 #include "objects/internal/common/git_step.h"
@@ -9,8 +12,38 @@
 #include "objects/internal/repack/repack_plan.h"
 #include "objects/internal/repack/repacker.h"
 #include "objects/internal/store/store_context.h"
+#include "objects/object_names.h"
 
 namespace quorate::objects::internal {
+namespace {
+
+// Returns whether `packs` have every object of the present multi-pack index.
+Result<bool> HaveIndexedObjects(StoreContext& context, const std::vector<PackFile>& packs) {
+  const auto path_of = [&context](const std::string& pack) {
+    return context.packs() + "/" + pack + ".idx";
+  };
+  std::vector<std::string> leaving;
+  for (const std::string& pack : ReadMultiPackIndex(context.files, context.packs()).packs) {
+    if (!std::ranges::contains(packs, pack, &PackFile::name)) {
+      leaving.push_back(path_of(pack));
+    }
+  }
+  const ObjectNames former(context.files, context.format, std::move(leaving));
+  const ObjectNames next(context.files, context.format,
+                         packs | std::views::transform(&PackFile::name) |
+                             std::views::transform(path_of) | std::ranges::to<std::vector>());
+  for (int range = 0; range < 256; ++range) {
+    const auto first = static_cast<std::uint8_t>(range);
+    if (const std::string names = QUORATE_TRY(former.Read(first));
+        !names.empty() &&
+        !NamesNotIn(context.format, names, QUORATE_TRY(next.Read(first))).empty()) {
+      return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace
 
 // A process that starts from now on must not find a `replaced` pack in an index.
 Status Repacker::WriteIndexes(const std::vector<PackFile>& replaced, const RepackRequest& request) {
@@ -90,7 +123,13 @@ Result<bool> Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
     return GitStep::Run(context_.children, place, request.cancelled, options, JoinLines(names),
                         /*background=*/true);
   };
-  std::vector<std::string> with_bitmap = arguments;
+  std::vector<std::string> with_bitmap = {"-c", kTrustedBitmapSetting};
+  // Git must not see a former bitmap that it cannot translate as a whole (see kTrustedBitmapSetting).
+  if (const Result<bool> translates = HaveIndexedObjects(context_, packs);
+      !translates || !*translates) {
+    with_bitmap.insert(with_bitmap.end(), {"-c", "core.multiPackIndex=false"});
+  }
+  with_bitmap.append_range(arguments);
   with_bitmap.insert(with_bitmap.end(), {"--bitmap", "--refs-snapshot=" + snapshot});
   // Git refuses a bitmap if a commit builds on one from a small push that is not in `packs`. The next run tries again.
   const bool has_bitmap = !tips.empty() && write(with_bitmap);

@@ -1,6 +1,7 @@
 #include "objects/internal/store/index_guard.h"
 
 #include <algorithm>
+#include <cstddef>
 #include <string_view>
 
 #include "env/device_error.h"
@@ -14,6 +15,25 @@ std::vector<std::string> WithoutDerivedIndexes(std::vector<std::string> argument
   arguments.insert(arguments.begin(),
                    {"-c", "core.commitGraph=false", "-c", "core.multiPackIndex=false"});
   return arguments;
+}
+
+bool IsUntrustedBitmap(env::FileSystem& files, const std::string& path) {
+  constexpr std::size_t kFlagsAt = 7;
+  constexpr int kHasNameHashes = 4;
+  const Result<std::string> flags = files.ReadRange(path, kFlagsAt, 1);
+  return flags && !flags->empty() && (flags->front() & kHasNameHashes) != 0;
+}
+
+// The bitmap goes last, so that the next opening repeats an interrupted removal.
+Status IndexGuard::RemoveUntrusted() {
+  for (const std::string& name : QUORATE_TRY(context_.files.ListIfPresent(context_.packs()))) {
+    if (const std::string path = context_.packs() + "/" + name;
+        name.ends_with(".bitmap") && IsUntrustedBitmap(context_.files, path)) {
+      QUORATE_TRY(context_.files.RemoveAll(context_.packs() + "/multi-pack-index"));
+      QUORATE_TRY(context_.files.RemoveAll(path));
+    }
+  }
+  return Ok();
 }
 
 Status IndexGuard::Verify() {

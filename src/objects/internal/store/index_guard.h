@@ -12,6 +12,7 @@
 
 #include "base/mutex.h"
 #include "base/result.h"
+#include "env/file_system.h"
 
 namespace quorate::objects::internal {
 
@@ -20,10 +21,19 @@ struct StoreContext;
 // Adds the options with which a git command reads only the packs. A bitmap is found through the multi-pack index.
 std::vector<std::string> WithoutDerivedIndexes(std::vector<std::string> arguments);
 
+// Before 2.43, Git writes an incomplete bitmap instead of failing if the former bitmap has objects that the new index lacks.
+// Releases up to 0.4.0 did not prevent that. Their bitmaps have a table of name hashes, and those written with this setting
+// have none. Nothing is lost, because the table of a multi-pack index has only zeros here.
+inline constexpr const char* kTrustedBitmapSetting = "pack.writeBitmapHashCache=false";
+// Returns false for a file that cannot be read.
+bool IsUntrustedBitmap(env::FileSystem& files, const std::string& path);
+
 class IndexGuard {
  public:
   explicit IndexGuard(StoreContext& context) : context_(context) {}
 
+  // Removes the multi-pack index if its bitmap is untrusted, so that a repack is due. Call it before any reader starts.
+  Status RemoveUntrusted();
   // Verifies the indexes, and removes all if one is damaged. After success they are intact or gone.
   Status Verify();
   // Calls Verify(), unless the indexes were verified since the store was opened.

@@ -11,6 +11,8 @@
 #include <span>
 #include <utility>
 
+#include "cluster/cluster_admin.h"
+#include "cluster/recovery/recovery_report.h"
 #include "env/wait.h"
 #include "txn/blocking.h"
 
@@ -174,6 +176,15 @@ Result<std::size_t> Survey(const cluster::Node& node, Question question,
   const Witnesses witnesses = QUORATE_TRY(
       AskAbout(node, ListNodes(node, Asked::kLiveVoters), partitions, question, visit, {}));
   return static_cast<std::size_t>(std::ranges::count(witnesses | std::views::values, 0U));
+}
+
+bool HasReplicasSetAside(const cluster::Node& node, PartitionId ignored) {
+  const auto counts = [ignored](const cluster::RecoveryReport::SetAside& replica) {
+    return replica.partition != kMetaPartition && replica.partition != ignored;
+  };
+  return std::ranges::any_of(node.admin().DescribeRecovery(), [&counts](const auto& one) {
+    return !one.second || std::ranges::any_of(one.second->set_aside, counts);
+  });
 }
 
 }  // namespace quorate::offload

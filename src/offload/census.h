@@ -33,4 +33,8 @@ Status TakeCensus(const cluster::Node& node, Question question, const VisitRepli
 // Visits what the nodes in reach have applied, and needs no majority. Returns the number of repositories without any answer.
 Result<std::size_t> Survey(const cluster::Node& node, Question question, const VisitReplica& visit);
 
+// Returns whether a node may have set aside a replica of a repository other than `ignored`. No census reads such a replica,
+// and an operator may still export it.
+bool HasReplicasSetAside(const cluster::Node& node, PartitionId ignored = kMetaPartition);
+
 }  // namespace quorate::offload

@@ -15,7 +15,6 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "cluster/cluster_admin.h"
 #include "cluster/common/unsafe_options.h"
 #include "cluster/recovery/recovery_result.h"
 #include "git/object/lfs_pointer.h"
@@ -37,13 +36,6 @@ struct Listed {
 
 std::pair<Sha256Digest, std::uint32_t> PackedName(const Copy& copy) {
   return {git::ParseLfsId(copy.stem).value_or(Sha256Digest()), copy.number};
-}
-
-// An operator may still export a replica that is set aside, and no census reads it.
-bool HasReplicasSetAside(const cluster::Node& node) {
-  return std::ranges::any_of(node.admin().DescribeRecovery(), [](const auto& one) {
-    return !one.second || !one.second->set_aside.empty();
-  });
 }
 
 class Round {

@@ -134,6 +134,23 @@ TEST_F(CollectorTest, APurgeDeletesAtOnceWhatNoOtherRepositoryNames) {
   EXPECT_EQ(CountDamaged(), 0U);
 }
 
+TEST_F(CollectorTest, DeletesNothingThatAReplicaWhichIsSetAsideMayName) {
+  const PartitionId other = world_.Create("other").value()->partition();
+  Stop();
+  ASSERT_TRUE(world_.SetAsideUnchosen(other));
+  ASSERT_TRUE(world_.Open());
+  Start();
+  ASSERT_TRUE(parts_->ownership.Establish());
+  ASSERT_TRUE(parts_->rivals.Watch());
+  art_ = world_.Find("art").value();
+  LeaveUnusedCopy();
+  ASSERT_TRUE(CollectAfter(days(15)));
+  const Status purged = PurgeCopies(parts_->place, parts_->rivals, *art_, {Sha256("old")}, {});
+  EXPECT_TRUE(!purged && purged.error().message().contains("set aside"));
+  EXPECT_TRUE(BucketHas("old"));
+  EXPECT_FALSE(HasReplicasSetAside(*world_.node, other));
+}
+
 TEST_F(CollectorTest, FindsAMissingCopyAtOnceAndChangedBytesWithinTheInterval) {
   options_.check_interval = days(90);
   UploadAndMove(*art_, "missing");

@@ -72,6 +72,11 @@ Status PurgeCopies(const Place& place, const Rivals& rivals, cluster::Repository
     spare(QUORATE_TRY(txn::FindLfsFile(own, id)).value_or(txn::LfsFile()));
   }
   QUORATE_TRY(TakeCensus(place.node, {.ids = ids}, visit, cancelled));
+  if (HasReplicasSetAside(place.node, repository.partition())) {
+    return Error(
+        Code::kUnavailable,
+        "a replica that a node has set aside may need the file; see `quorate cluster status`");
+  }
   QUORATE_TRY(DeleteCopies(place, doomed | std::views::values | std::ranges::to<std::vector>()));
   QUORATE_TRY(Ask(place.node, ListNodes(place.node, Asked::kAll), {.forgotten = ids}));
   return Ok();

@@ -118,7 +118,8 @@ Status CheckIsErased(const Json& result) {
   if (MemberOf(MemberOf(result, "lfs_bucket"), "erased") == false) {
     return Error(Code::kUnavailable,
                  "the LFS bucket or a cache may still have the bytes. Repeat the command when the "
-                 "bucket and all nodes answer. The server's log has the reason");
+                 "bucket and all nodes answer, and no node has set data aside. The server's log "
+                 "has the reason");
   }
   return Ok();
 }

@@ -178,6 +178,16 @@ class World {
                                   .addresses = std::move(addresses)});
   }
 
+  // Records a former replica of the partition, as if a recovery had not chosen it.
+  Status SetAsideUnchosen(PartitionId partition) {
+    QUORATE_CHECK(node == nullptr);
+    const auto store =
+        QUORATE_TRY(kv::RocksDbStore::Open(options.data_directory + "/db", {}, logger));
+    LocalRecords records(*store);
+    QUORATE_TRY(records.Load());
+    return records.SaveUnchosen(records.StorageIdOfNextCopy(partition));
+  }
+
   template <class T>
   static std::pair<Callback<T>, std::future<T>> Promise() {
     auto promise = std::make_unique<std::promise<T>>();

@@ -7,7 +7,7 @@ source "$(dirname "$0")/lfs_lib.sh"
 
 python3 "$source_dir/test/e2e/bucket.py" "$work/credentials" "$work/endpoint" >"$work/bucket.log" 2>&1 &
 bucket_pid=$!
-trap 'kill "$bucket_pid" 2>/dev/null; cleanup' EXIT
+trap 'kill -KILL "$bucket_pid" 2>/dev/null; cleanup' EXIT
 eventually test -s "$work/endpoint" || exit 1
 printf '%064d\n' 7 >"$work/key"
 printf '%064d\n' 8 >"$work/other-key"
@@ -62,6 +62,23 @@ test_expect_success 'a download is redirected to a signed link, but not that of 
   grep --ignore-case "^location: $(<"$work/endpoint")/backups/open/lfs/.*X-Amz-Expires=300.*X-Amz-Signature=" headers &&
   same "$(lfs_get "$url/art.git" w/small.bin --header "Sec-Fetch-Mode: navigate")" 200 && cmp got w/small.bin &&
   same "$(lfs_get "$url/art.git" w/small.bin --header "User-Agent:")" 200'
+
+# crashes_at POINT COMMAND...: the command leads the server to that point.
+crashes_at() {
+  stop_server && serve open "grace = \"2s\"" "[unsafe]" "fault_points = \"offload.$1=crash\"" && "${@:2}" && wait_for_server_death &&
+    serve open "grace = \"2s\""
+}
+
+test_expect_success 'a crash in a move or a deletion loses nothing, and the work continues' '
+  moved=3 && upload() { lfs_put "$url/spare.git" "$1" || true; } && quorate repo create spare && for point in after_write before_commit; do
+    echo $point >$point && crashes_at $point upload $point && eventually in_bucket $((++moved)) &&
+    same "$(lfs_get "$url/spare.git" $point)" 200 && cmp got $point || return 1
+  done && crashes_at before_delete quorate repo delete spare && eventually grep "LFS files deleted.*files=2" "$work/server.log" &&
+  in_bucket 3 && quorate repo fsck art'
+
+test_expect_success 'a service that hangs delays neither a download nor a stop for long' '
+  stop_server && serve open && kill -STOP $bucket_pid && same "$(lfs_get "$url/art.git" w/large.bin --max-time 30)" 429 &&
+  stop_server && kill -CONT $bucket_pid && serve open'
 
 test_expect_success 'without the service, uploads and cached downloads work, and the node stops cleanly' '
   stop_server && serve open && same "$(lfs_get "$url/art.git" w/small.bin)" 200 && kill $bucket_pid && { wait $bucket_pid || true; } &&

@@ -60,7 +60,9 @@ class BucketFiles {
   Status Write(const txn::LfsFile& file, const archive::ProduceBytes& produce);
   // Checks the id after `sink` has received the last byte.
   Status Read(const Copy& copy, const Append& sink) const;
-  // Checks the length of the block, and with encryption its contents.
+  // Works like Read(), and returns the checksums of the blocks.
+  Result<std::string> Verify(const Copy& copy, const Append& sink) const;
+  // Checks the block against its checksum in `file`, because only the whole file can be checked against its id.
   Result<std::string> ReadBlock(const txn::LfsFile& file, std::uint64_t block) const;
   // Returns false for a missing copy, too.
   Result<bool> HasRightSize(const txn::LfsFile& file) const;

@@ -76,6 +76,20 @@ TEST_P(BucketFilesTest, NoticesDamageAndReplacesItOnlyByTheRightBytes) {
   EXPECT_TRUE(Read());
 }
 
+TEST_P(BucketFilesTest, RefusesOnlyTheBlockWithAChangedByte) {
+  ASSERT_TRUE(Write(bytes_));
+  txn::LfsFile file = file_;
+  file.checksums =
+      files_.Verify(files_.CopyOf(file), [](std::string_view) { return Ok(); }).value();
+  std::string stored = disk_.ReadFile(path_).value();
+  ++stored.back();
+  ASSERT_TRUE(disk_.WriteFile(path_, stored));
+  const std::uint64_t last = (bytes_.size() - 1) / kBlockBytes;
+  for (std::uint64_t block = 0; block <= last; ++block) {
+    EXPECT_EQ(static_cast<bool>(files_.ReadBlock(file, block)), block != last);
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Sizes, BucketFilesTest,
                          ::testing::Combine(::testing::Bool(),
                                             ::testing::Values(std::size_t{1}, kBlockBytes,

@@ -37,8 +37,9 @@ Result<archive::BucketCopy> CopyWriter::Store(txn::LfsFile file,
     QUORATE_TRY(batch.Set(kUsedKey, "1"));
     QUORATE_TRY(batch.Flush());
   }
-  QUORATE_TRY(Ensure(meta, file, produce));
-  return archive::BucketCopy{.number = file.copy, .hold = std::move(hold)};
+  std::string checksums = QUORATE_TRY(Ensure(meta, file, produce));
+  return archive::BucketCopy{
+      .number = file.copy, .checksums = std::move(checksums), .hold = std::move(hold)};
 }
 
 Status CopyWriter::Repair(const txn::LfsFile& file, const archive::ProduceBytes& produce) {
@@ -61,14 +62,14 @@ Status CopyWriter::CheckOwnership() {
   return place_.files.is_folder() ? ownership_.Check() : Ok();
 }
 
-Status CopyWriter::Ensure(const txn::Snapshot& meta, const txn::LfsFile& file,
-                          const archive::ProduceBytes& produce) {
+Result<std::string> CopyWriter::Ensure(const txn::Snapshot& meta, const txn::LfsFile& file,
+                                       const archive::ProduceBytes& produce) {
   const Copy copy = place_.files.CopyOf(file);
   const auto verify = [&] {
-    return place_.files.Read(copy, [this](std::string_view) { return place_.CheckRunning(); });
+    return place_.files.Verify(copy, [this](std::string_view) { return place_.CheckRunning(); });
   };
   QUORATE_TRY(CheckOwnership());
-  Status intact = verify();
+  Result<std::string> intact = verify();
   if (!intact && intact.error().code() == Code::kCorruption) {
     QUORATE_TRY(place_.files.Write(file, produce));
     QUORATE_FAULT("offload.after_write");
@@ -82,9 +83,9 @@ Status CopyWriter::Ensure(const txn::Snapshot& meta, const txn::LfsFile& file,
     place_.logger.Info("LFS file repaired in the bucket", {{"file", file.id.ToHex()}});
     KeyBatch batch(place_.node.meta(), place_.cancelled);
     QUORATE_TRY(batch.Set(KeyOf(kDamagedKeys, copy), std::nullopt));
-    return batch.Flush();
+    QUORATE_TRY(batch.Flush());
   }
-  return Ok();
+  return intact;
 }
 
 }  // namespace quorate::offload

@@ -8,6 +8,7 @@
 // Safe from any thread; calls block. They fail with kCorruption only if `produce` does, or gives bytes with another id.
 #pragma once
 
+#include <string>
 #include <utility>
 
 #include "archive/format/bucket_access.h"
@@ -29,8 +30,9 @@ class CopyWriter {
   Status Repair(const txn::LfsFile& file, const archive::ProduceBytes& produce);
 
  private:
-  Status Ensure(const txn::Snapshot& meta, const txn::LfsFile& file,
-                const archive::ProduceBytes& produce);
+  // Returns the checksums of the copy.
+  Result<std::string> Ensure(const txn::Snapshot& meta, const txn::LfsFile& file,
+                             const archive::ProduceBytes& produce);
   Status CheckOwnership();
 
   const Place place_;

@@ -83,7 +83,8 @@ Status KeepArchived(const Place& place, cluster::Repository& repository,
 // The file may have been removed or moved since it was listed.
 Result<bool> IsUnmoved(txn::Transaction& transaction, const Sha256Digest& id, std::uint32_t copy) {
   return QUORATE_TRY(transaction.FindKey(txn::LfsFileKey(id))) &&
-         QUORATE_TRY(transaction.FindKey(txn::LfsCopyKey(id))) == txn::EncodeLfsCopy(copy) &&
+         QUORATE_TRY(txn::DecodeLfsCopy(QUORATE_TRY(transaction.FindKey(txn::LfsCopyKey(id))))) ==
+             copy &&
          !QUORATE_TRY(transaction.FindKey(cluster::kRestoreKey));
 }
 
@@ -266,6 +267,7 @@ Status Mover::Move(cluster::Repository& repository, Files files) {
     for (std::size_t i = 0; i < files.size(); ++i) {
       txn::LfsFile file = files[i];
       file.copy = copies[i].number;
+      file.checksums = copies[i].checksums;
       if (file.is_in_bucket() && QUORATE_TRY(IsUnmoved(transaction, file.id, 0))) {
         QUORATE_TRY(txn::StageLfsCopy(transaction, file));
         ++moved;

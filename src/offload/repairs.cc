@@ -4,7 +4,6 @@
 #include <string_view>
 #include <vector>
 
-#include "offload/calls.h"
 #include "offload/records.h"
 #include "txn/run_transaction.h"
 
@@ -82,12 +81,11 @@ Status Repairs::Run() {
   std::erase_if(attempts_, [&damaged](const auto& one) { return !damaged.contains(one.first); });
   for (const auto& [name, file] : damaged) {
     QUORATE_TRY(place_.CheckRunning());
-    const auto [known, is_first] = attempts_.try_emplace(name);
-    Attempts& attempts = known->second;
+    Attempts& attempts = attempts_[name];
     if (place_.clock.Monotonic() < attempts.next) {
       continue;
     }
-    if (const Status repaired = Repair(file, is_first); !repaired) {
+    if (const Status repaired = Repair(file); !repaired) {
       place_.logger.Warn("LFS file not repaired",
                          {{"file", file.id.ToHex()}, {"reason", repaired.error().message()}});
     }
@@ -97,24 +95,17 @@ Status Repairs::Run() {
   return Ok();
 }
 
-Status Repairs::Repair(const txn::LfsFile& file, bool is_first) {
+Status Repairs::Repair(const txn::LfsFile& file) {
   const std::optional<PartitionId> family = deps_.cache.FindWhole(file);
   Status from_cache = family ? RepairFromCache(file, *family)
                              : Status(Error(Code::kCorruption, "the cache lacks the file"));
   if (from_cache || from_cache.error().code() != Code::kCorruption) {
     return from_cache;
   }
-  // The blocks may have come from the damaged copy, and a download of a range would not notice that.
-  if (is_first || family) {
+  if (family) {  // The cache has damaged blocks too.
     deps_.cache.Forget(file.id);
   }
-  if (!place_.node.meta().status().leading) {
-    return Ok();
-  }
-  QUORATE_TRY(RepairFromArchive(file));
-  // A node at rest may not have seen the mark.
-  QUORATE_TRY(Ask(place_.node, ListNodes(place_.node, Asked::kLive), {.forgotten = {file.id}}));
-  return Ok();
+  return place_.node.meta().status().leading ? RepairFromArchive(file) : Ok();
 }
 
 Status Repairs::RepairFromCache(const txn::LfsFile& file, PartitionId family) {

@@ -55,7 +55,7 @@ class Repairs {
 
   void Add(const txn::LfsFile& file, Files& files) const;
   Status ExamineSuspects();
-  Status Repair(const txn::LfsFile& file, bool is_first);
+  Status Repair(const txn::LfsFile& file);
   Status RepairFromCache(const txn::LfsFile& file, PartitionId family);
 
   const Place place_;

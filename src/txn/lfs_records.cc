@@ -38,7 +38,9 @@ Status StageNoLfsCopy(Transaction& transaction, const Sha256Digest& id) {
 
 Result<LfsFile> WithLfsCopy(const Snapshot& snapshot, Result<LfsFile> file) {
   QUORATE_TRY(file);
-  file->copy = QUORATE_TRY(DecodeLfsCopy(QUORATE_TRY(snapshot.FindKey(LfsCopyKey(file->id)))));
+  const std::optional<std::string> value = QUORATE_TRY(snapshot.FindKey(LfsCopyKey(file->id)));
+  file->copy = QUORATE_TRY(DecodeLfsCopy(value));
+  file->checksums = value ? value->substr(sizeof file->copy) : std::string();
   return file;
 }
 
@@ -53,14 +55,15 @@ std::optional<Sha256Digest> IdOfLfsCopyKey(std::string_view key) {
                                          : std::nullopt;
 }
 
-std::optional<std::string> EncodeLfsCopy(std::uint32_t copy) {
+std::optional<std::string> EncodeLfsCopy(std::uint32_t copy, std::string_view checksums) {
   std::string value;
   AppendBigEndian32(value, copy);
+  value += checksums;
   return copy == 0 ? std::nullopt : std::optional(value);
 }
 
 Result<std::uint32_t> DecodeLfsCopy(std::optional<std::string_view> value) {
-  if (value && value->size() != sizeof(std::uint32_t)) {
+  if (value && value->size() < sizeof(std::uint32_t)) {
     return Error(Code::kCorruption, "the record of an LFS file's copy is not readable");
   }
   return value ? ReadBigEndian32(*value) : 0;
@@ -136,7 +139,8 @@ Status StageLfsFile(Transaction& transaction, RepositoryId repository,
 Status StageLfsCopy(Transaction& transaction, const LfsFile& file) {
   QUORATE_CHECK(file.is_in_bucket());
   QUORATE_TRY(StageLfsRecord(transaction, file));
-  return transaction.StageKey(LfsCopyKey(file.id), std::nullopt, EncodeLfsCopy(file.copy));
+  return transaction.StageKey(LfsCopyKey(file.id), std::nullopt,
+                              EncodeLfsCopy(file.copy, file.checksums));
 }
 
 Status StageLfsRemoval(Transaction& transaction, const Sha256Digest& id) {

@@ -32,6 +32,7 @@ struct LfsFile {
   std::int64_t added_unix_micros = 0;
   std::uint32_t copy =
       0;  // The number of its copy in the bucket, or 0 if the replicas have the bytes.
+  std::string checksums{};  // They let a reader check each block of that copy.
 
   bool is_in_bucket() const { return copy != 0; }
   friend bool operator==(const LfsFile&, const LfsFile&) = default;
@@ -42,8 +43,9 @@ std::string LfsFileKey(const Sha256Digest& id);
 std::optional<Sha256Digest> IdOfLfsFileKey(std::string_view key);
 std::string LfsCopyKey(const Sha256Digest& id);
 std::optional<Sha256Digest> IdOfLfsCopyKey(std::string_view key);
-// Returns the value of that key, which is absent for 0.
-std::optional<std::string> EncodeLfsCopy(std::uint32_t copy);
+// Returns the value of that key, which is absent for the copy 0.
+std::optional<std::string> EncodeLfsCopy(std::uint32_t copy, std::string_view checksums);
+// Returns the number of the copy.
 Result<std::uint32_t> DecodeLfsCopy(std::optional<std::string_view> value);
 // ParseLfsFile() does not set `copy`. These three fail with kCorruption if a record cannot be read.
 Result<LfsFile> ParseLfsFile(std::string_view key, std::string_view value);

@@ -24,6 +24,8 @@ counts() { [[ $(curl --silent "${url_of[1]}/api/v1/lfs/bucket") == *"\"$1\":$2,"
 stored() { find "$@" -path '*/partitions/*/lfs/*' -type f -size +0 2>/dev/null || true; }
 has_moved() { counts files_on_disks 0 && prints_nothing stored "$work"/data-[1-4]; }
 serves() { same "$(lfs_get "$1" "$2")" 200 && cmp got "$2"; }
+# sends_no_wrong_end URL FILE: a request for all but the first byte fails, unless a repair was faster.
+sends_no_wrong_end() { [[ $(lfs_get "$1" "$2" --range 1-) != 206 ]] || tail -c +2 "$2" | cmp - got; }
 reports() { at 1 cluster status --json >status && grep "\"$1\"" status; }
 is_quiet() { at 1 cluster status --json >status && ! grep '"lfs_bucket_' status; }
 is_archived() { at 1 cluster status --json | grep -E '"behind_seconds": ?0[,}]'; }
@@ -75,7 +77,7 @@ test_expect_success 'while the bucket is away, pushes and cached downloads work'
 
 test_expect_success 'a missing copy and a damaged one come back from the archive' '
   eventually is_archived && for node in 1 2 3; do restart $node bucket || return 1; done &&
-  rm "$(copy_of w/new.bin)" && damage "$(copy_of w/large.bin)" && test_must_fail lfs_get "$(art 2)" w/large.bin &&
+  rm "$(copy_of w/new.bin)" && damage "$(copy_of w/large.bin)" && sends_no_wrong_end "$(art 2)" w/large.bin &&
   is_intact() { cmp "$(copy_of "$1")" "$1"; } && eventually is_intact w/new.bin && eventually is_intact w/large.bin &&
   serves "$(art 2)" w/large.bin && eventually is_quiet'
 
@@ -102,6 +104,12 @@ test_expect_success 'a copy outlasts its last repository only by the grace, and 
 
 test_expect_success 'a restored repository writes its files to the bucket' '
   at 1 repo restore gone --as back && prints_nothing stored "$work"/data-[1-3] && lfs_clones "$(art 2 back)" gone'
+
+test_expect_success 'neither it nor a fork serves a range of a damaged copy' '
+  at 1 repo fork back forth && for name in back forth; do
+    damage "$(copy_of gone/gone.bin)" && sends_no_wrong_end "$(art 3 $name)" gone/gone.bin &&
+    eventually is_intact gone/gone.bin && eventually is_quiet || return 1
+  done && at 1 repo delete forth'
 
 test_expect_success 'a new node receives no LFS bytes' '
   start_member 4 --config "$work/bucket.toml" && at 1 cluster remove-node 3 && eventually serves "$(art 4)" w/huge.bin &&

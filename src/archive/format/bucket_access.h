@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "archive/storage/storage.h"
 #include "base/result.h"
@@ -16,6 +17,7 @@ using ReadFromBucket = std::function<Status(const txn::LfsFile& file, const Stor
 
 struct BucketCopy {
   std::uint32_t number = 0;  // 0: the file must stay on the replicas.
+  std::string checksums{};   // The value for txn::LfsFile::checksums.
   // The bucket keeps the copy while this exists. Keep it until the entry that names the copy is applied.
   std::shared_ptr<const void> hold{};
 };

@@ -98,8 +98,8 @@ Status LfsRestore::Move(const Segment& segment, const txn::CommittedChange& chan
     if (bytes->copy.hold != nullptr) {
       holds_.push_back(bytes->copy.hold);
     }
-    QUORATE_TRY(
-        replay.SetKey(change, txn::LfsCopyKey(*id), txn::EncodeLfsCopy(bytes->copy.number)));
+    QUORATE_TRY(replay.SetKey(change, txn::LfsCopyKey(*id),
+                              txn::EncodeLfsCopy(bytes->copy.number, bytes->copy.checksums)));
     return replay.SetKey(change, move.key, move.after, std::move(bytes->bytes));
   }
   if (bytes.error().code() != Code::kCorruption) {

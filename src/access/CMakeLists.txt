@@ -9,3 +9,5 @@ quorate_module(access
   TEST_DEPS env_testing txn_testing
   DEPS base env git txn
   PRIVATE_EXTERNAL absl::strings OpenSSL::Crypto fmt::fmt nlohmann_json::nlohmann_json quorate::proto)
+quorate_fuzzer(access ssh_signature_fuzz.cc CORPUS ssh_signature
+  ONLY ssh_keys.cc ssh_private_key.cc ssh_signature.cc LINK absl::strings OpenSSL::Crypto fmt::fmt)

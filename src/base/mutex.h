@@ -6,7 +6,11 @@
 // QUORATE_REQUIRES too.
 #pragma once
 
+#include <pthread.h>
+
+#include <chrono>
 #include <condition_variable>
+#include <ctime>
 #include <mutex>
 
 #include "base/check.h"
@@ -80,13 +84,15 @@ class ConditionVariable {
     changed_.wait(lock);
     lock.release();
   }
-  // Returns false if `deadline` has passed.
-  template <class TimePoint>
-  bool WaitUntil(Mutex& mutex, const TimePoint& deadline) QUORATE_REQUIRES(mutex) {
-    std::unique_lock lock(mutex.mutex_, std::adopt_lock);
-    const bool woken = changed_.wait_until(lock, deadline) == std::cv_status::no_timeout;
-    lock.release();
-    return woken;
+  // Returns false if `deadline` has passed. A libstdc++ that was built for an old C library, such as conda-forge's, waits by the
+  // wall clock in wait_until(). Setting that clock back would then stop all timers.
+  bool WaitUntil(Mutex& mutex, std::chrono::steady_clock::time_point deadline)
+      QUORATE_REQUIRES(mutex) {
+    const auto seconds = std::chrono::floor<std::chrono::seconds>(deadline);
+    const timespec until{.tv_sec = seconds.time_since_epoch().count(),
+                         .tv_nsec = (deadline - seconds).count()};
+    return ::pthread_cond_clockwait(changed_.native_handle(), mutex.mutex_.native_handle(),
+                                    CLOCK_MONOTONIC, &until) == 0;
   }
   void NotifyOne() { changed_.notify_one(); }
   void NotifyAll() { changed_.notify_all(); }

@@ -79,12 +79,18 @@ void RunLog::Forget(const std::string& node) {
 
 std::set<std::uint64_t> RunLog::TakeBalanced() {
   const std::lock_guard lock(mutex_);
-  return std::exchange(balanced_, {});
+  return std::exchange(balanced_, unmoved_);
 }
 
 void RunLog::NoteBalanced(std::uint64_t partition) {
   const std::lock_guard lock(mutex_);
   balanced_.insert(partition);
+  unmoved_.insert(partition);
+}
+
+void RunLog::NoteMoved(std::uint64_t partition) {
+  const std::lock_guard lock(mutex_);
+  unmoved_.erase(partition);
 }
 
 void NodeLogger::Log(env::Severity severity, std::string_view event,
@@ -119,6 +125,9 @@ void NodeLogger::Log(env::Severity severity, std::string_view event,
   }
   if (event == "replica moves") {
     log_.NoteBalanced(std::strtoull(fields.begin()->value.c_str(), nullptr, 10));
+  }
+  if (event == "replica removed: its group has replaced it") {
+    log_.NoteMoved(std::strtoull(fields.begin()->value.c_str(), nullptr, 10));
   }
   if (event == "directory copied") {
     log_.SetChanging(node_, kMetaPartition.value, false);

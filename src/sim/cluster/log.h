@@ -51,9 +51,10 @@ class RunLog {
   // How many copies of replicas have begun.
   int copies() const { return copies_; }
   void CountCopy() { ++copies_; }
-  // The groups in which the balancer has ordered a move since the last call.
+  // The groups in which the balancer has ordered a move that had not ended at the last call.
   std::set<std::uint64_t> TakeBalanced();
   void NoteBalanced(std::uint64_t partition);
+  void NoteMoved(std::uint64_t partition);
 
  private:
   const std::chrono::steady_clock::time_point begun_ = std::chrono::steady_clock::now();
@@ -66,6 +67,7 @@ class RunLog {
   std::set<std::string> damaged_;
   std::set<std::string> replacing_;
   std::set<std::uint64_t> balanced_;
+  std::set<std::uint64_t> unmoved_;  // Those of balanced_ whose move has yet to end.
 };
 
 // The log of one node.

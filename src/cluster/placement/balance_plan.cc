@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <span>
+#include <tuple>
 #include <utility>
 
 #include "cluster/liveness/node_capacity.h"
@@ -270,22 +271,45 @@ class ReplicaPlanner {
 
   // Such a move ends unless it makes things worse: its data is copied already.
   void ContinueBegun() {
+    for (const Bundle& bundle : ListBegun()) {
+      const SurveyedGroup& first = *bundle.front();
+      const NodeId to = first.learners.front();
+      Cargo cargo;
+      for (const SurveyedGroup* group : bundle) {
+        Try(*group, to, /*adds=*/false);
+        cargo.Add(*group);
+      }
+      std::optional<Choice> best;
+      Consider(first, cargo, ListSources(first, cargo), nodes_.at(to), best);
+      if (best) {
+        Take(bundle, best->move);
+        continue;
+      }
+      for (const SurveyedGroup* group : bundle) {
+        Try(*group, to, /*adds=*/true);
+      }
+    }
+  }
+
+  // A new leader of the catalog does not know the sources of these moves. It must choose one for a whole family, because
+  // the shared files stay on each node that keeps a member.
+  std::vector<Bundle> ListBegun() const {
+    std::vector<Bundle> bundles;
+    std::map<std::tuple<PartitionId, std::vector<NodeId>, NodeId>, std::size_t> of_families;
     for (const PartitionId id : round_.candidates) {
       const SurveyedGroup* const group = table_.Find(id);
       if (group == nullptr || group->learners.empty() || !MayMove(*group)) {
         continue;
       }
-      const NodeId to = group->learners.front();
-      Try(*group, to, /*adds=*/false);
-      const Cargo cargo(*group);
-      std::optional<Choice> best;
-      Consider(*group, cargo, ListSources(*group, cargo), nodes_.at(to), best);
-      if (best) {
-        Take({group}, best->move);
-      } else {
-        Try(*group, to, /*adds=*/true);
+      std::size_t index = bundles.size();
+      if (group->shared > 0 && group->too_large_for == NodeId{}) {
+        index =
+            of_families.try_emplace({group->family, group->voters, group->learners.front()}, index)
+                .first->second;
       }
+      (index == bundles.size() ? bundles.emplace_back() : bundles[index]).push_back(group);
     }
+    return bundles;
   }
 
   std::vector<Bundle> ListBundles() const {

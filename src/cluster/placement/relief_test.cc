@@ -195,5 +195,31 @@ TEST(ReliefTest, BalanceDoesNotFillANodeThatWasJustRelieved) {
             4 * SmallRepositories::kMiB);
 }
 
+TEST(ReliefTest, ANewPlannerTakesAMovingFamilyFromOneNode) {
+  constexpr std::uint64_t kShared = 100 << 20;
+  Groups groups;
+  for (std::uint64_t id = 2; id <= 4; ++id) {
+    SurveyedGroup& group = groups[PartitionId{id}];
+    group = {.partition = PartitionId{id},
+             .voters = {NodeId{1}, NodeId{2}, NodeId{3}},
+             .bytes = kShared};
+    group.learners = {NodeId{4}};
+    group.shared = kShared;
+    group.family = PartitionId{2};
+  }
+  std::vector<BalancedNode> nodes;
+  for (std::uint64_t id = 1; id <= 4; ++id) {
+    BalancedNode& node = nodes.emplace_back(BalancedNode{.node = NodeId{id}, .zone = ""});
+    node.is_full = id < 4;
+    node.spare = node.is_full ? 0 : kShared;
+  }
+  std::multiset<NodeId> sources;
+  for (const ReplicaMove& next : PlanForAll(groups, nodes, 3)) {
+    sources.insert(next.move.from);
+  }
+  ASSERT_EQ(sources.size(), 3U);
+  EXPECT_EQ(sources.count(*sources.begin()), 3U);
+}
+
 }  // namespace
 }  // namespace quorate::cluster

@@ -104,6 +104,7 @@ Result<bool> Repacker::WriteMultiPackIndex(const std::vector<PackFile>& packs,
     names.push_back(pack.name + ".idx");
   }
   std::vector<std::string> tips;
+  tips.reserve(request.tips.size());
   for (const git::ObjectId& tip : request.tips) {
     tips.push_back(tip.ToHex());
   }

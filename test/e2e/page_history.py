@@ -113,6 +113,13 @@ def hidden_references_and_closed_ids_show_nothing(page: Page) -> None:
     assert "secret" not in page.text() and "step" not in page.text()
 
 
+def a_box_that_opens_late_leaves_the_next_view_alone(page: Page) -> None:
+    page.go("pushes", repository="team/purged")
+    page.run("one('.lost summary').click(); navigate(kRoot + 'team/closed.git/-/pushes')")
+    page.settle()
+    assert not page.value("one('.lost details').open")
+
+
 def comparison_counts_and_says_which_side_contains_the_other(page: Page) -> None:
     page.go("compare", "base=long&rev=v1", "team/tool")
     assert "long contains v1, and is 163 commits ahead." in page.text() and "No file has changed" not in page.text()
@@ -218,6 +225,7 @@ SCENARIOS = [
     list_shows_more_and_only_forced_pushes,
     pruned_and_purged_commits_stay_gone,
     hidden_references_and_closed_ids_show_nothing,
+    a_box_that_opens_late_leaves_the_next_view_alone,
     comparison_counts_and_says_which_side_contains_the_other,
     typo_keeps_the_form_of_a_comparison,
     history_of_a_linked_file_goes_past_its_rename,

@@ -25,7 +25,8 @@ async function referenceDetails(name, references) {
 // The notes below the first line unfold. Back finds them as they were left.
 function tagMessage(name, {ref, tag}) {
   const [subject, body] = splitMessage(tag.message.trim() + (tag.message_cut ? '…' : ''));
-  const ontoggle = ({target}) => visit.notes[ref] = target.open;
+  const ownVisit = visit;  // As in foldingBox().
+  const ontoggle = ({target}) => ownVisit.notes[ref] = target.open;
   return !body ? subject :
                  element(
                      'details',

@@ -105,11 +105,12 @@ function menu(label, attributes, ...content) {
 
 // A box that folds. It calls `build` for its content when it first opens. Back finds it as it was left.
 function foldingBox(key, isOpen, head, build) {
+  const ownVisit = visit;  // The browser may send `toggle` after the next visit has begun.
   const open = visit.notes[key] ?? isOpen;
   const details = element('details', {class: 'box', open}, element('summary', {class: 'box-head'}, head));
   const complete = () => append(details, details.open && details.children.length === 1 && build());
   details.addEventListener('toggle', () => {
-    visit.notes[key] = details.open === isOpen ? undefined : details.open;
+    ownVisit.notes[key] = details.open === isOpen ? undefined : details.open;
     complete();
   });
   return complete();

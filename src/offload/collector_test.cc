@@ -178,6 +178,18 @@ TEST_F(CollectorTest, AGlanceFindsAMissingCopy) {
   EXPECT_EQ(CountDamaged(), 1U);
 }
 
+TEST_F(CollectorTest, FindsDamageThatFollowsARepairAtOnce) {
+  UploadAndMove(*art_, "twice");
+  const txn::LfsFile file = RecordOf(*art_, "twice");
+  for (int turn = 0; turn < 2; ++turn) {
+    std::filesystem::remove(PathOf("twice"));
+    parts_->repairs.Suspect(file);
+    ASSERT_TRUE(parts_->repairs.Run());
+    ASSERT_EQ(CountDamaged(), 1U);
+    ASSERT_TRUE(parts_->writer.Repair(file, Give("twice")));
+  }
+}
+
 TEST_F(CollectorTest, ReportsADeletedCopyThatARepositoryNamesAgain) {
   LeaveUnusedCopy();
   ASSERT_TRUE(CollectAfter(days(15)));

@@ -53,7 +53,7 @@ void Repairs::Add(const txn::LfsFile& file, Files& files) const {
   }
 }
 
-Status Repairs::ExamineSuspects() {
+Status Repairs::ExamineSuspects(const Files& marked) {
   MutexLock lock(mutex_);
   Files suspects = std::exchange(suspects_, {});
   const Files glances = std::exchange(glances_, {});
@@ -64,7 +64,7 @@ Status Repairs::ExamineSuspects() {
     }
   }
   for (const auto& [name, file] : suspects) {
-    if (!attempts_.contains(name) && attempts_.size() < kMarksMax) {
+    if (!marked.contains(name) && marked.size() < kMarksMax) {
       QUORATE_TRY(Examine(file));
     }
   }
@@ -75,9 +75,11 @@ Status Repairs::Run() {
   if (!deps_.ownership.CheckLast()) {
     return Ok();
   }
-  QUORATE_TRY(ExamineSuspects());
-  const std::map<std::string, txn::LfsFile> damaged =
-      QUORATE_TRY(ReadDamage(QUORATE_TRY(place_.node.meta().LocalSnapshot())));
+  const auto read_marks = [this]() -> Result<Files> {
+    return ReadDamage(QUORATE_TRY(place_.node.meta().LocalSnapshot()));
+  };
+  QUORATE_TRY(ExamineSuspects(QUORATE_TRY(read_marks())));
+  const Files damaged = QUORATE_TRY(read_marks());
   std::erase_if(attempts_, [&damaged](const auto& one) { return !damaged.contains(one.first); });
   for (const auto& [name, file] : damaged) {
     QUORATE_TRY(place_.CheckRunning());

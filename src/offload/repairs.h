@@ -54,7 +54,7 @@ class Repairs {
   using Files = std::map<std::string, txn::LfsFile>;
 
   void Add(const txn::LfsFile& file, Files& files) const;
-  Status ExamineSuspects();
+  Status ExamineSuspects(const Files& marked);
   Status Repair(const txn::LfsFile& file);
   Status RepairFromCache(const txn::LfsFile& file, PartitionId family);
 

@@ -106,9 +106,10 @@ test_expect_success 'a restored repository writes its files to the bucket' '
   at 1 repo restore gone --as back && prints_nothing stored "$work"/data-[1-3] && lfs_clones "$(art 2 back)" gone'
 
 test_expect_success 'neither it nor a fork serves a range of a damaged copy' '
-  at 1 repo fork back forth && for place in "$(art 2 back)" "$(art 3 forth)"; do
+  is_repaired() { serves "$place" gone/gone.bin && is_intact gone/gone.bin; } &&
+  at 1 repo fork back forth && for place in "$(art 3 back)" "$(art 1 forth)"; do
     damage "$(copy_of gone/gone.bin)" && sends_no_wrong_end "$place" gone/gone.bin &&
-    eventually serves "$place" gone/gone.bin && is_intact gone/gone.bin && eventually is_quiet || return 1
+    eventually is_repaired && eventually is_quiet || return 1
   done && at 1 repo delete forth'
 
 test_expect_success 'a new node receives no LFS bytes' '

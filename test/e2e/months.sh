@@ -17,8 +17,9 @@ start() {
   ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 LD_PRELOAD=$work/shifted_clock.so SHIFTED_CLOCK=$work/days \
     PASSED_DAYS=$work/passed start_server --create-on-push true --config "$work/config"
 }
-# restart_on DAY: the server has been running until then, for all that it can tell.
-restart_on() { set_day "$1" && stop_server && start; }
+# restart_on DAY: the server has been running until then, for all that it can tell. The wall clock follows after the stop,
+# because a restore test that the stop interrupts would be repeated only six hours later.
+restart_on() { truncate --size "$1" "$work/passed" && stop_server && set_clock "$1" && start; }
 # start_under_clock DAY: only the wall clock differs.
 start_under_clock() { stop_server && set_clock "$1" && start; }
 # The hourly round would do the same.

@@ -2,7 +2,6 @@
 
 import json
 import os
-import re
 import subprocess
 import urllib.error
 import urllib.request
@@ -12,8 +11,10 @@ from typing import Any
 class Chromium:
     def __init__(self, profile: str, accepts_questions: bool) -> None:
         self.accepts_questions = accepts_questions
-        self.driver = subprocess.Popen(["chromedriver", "--port=0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
-        port = next(found[1] for line in self.driver.stdout or [] if (found := re.search(r"successfully on port (\d+)", line)))
+        # With port 0 the driver takes a free port of ::1, and exits if 127.0.0.1 has that number in use.
+        port = os.environ["CHROMEDRIVER_PORT"]
+        self.driver = subprocess.Popen(["chromedriver", f"--port={port}"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, text=True)
+        assert any("started successfully" in line for line in self.driver.stdout or []), f"chromedriver did not start on port {port}"
         self.base = f"http://127.0.0.1:{port}/session"
         self.opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
         quiet = ["--disable-background-networking", "--disable-component-update", "--disable-sync", "--disable-quic", "--no-first-run"]

@@ -324,7 +324,7 @@ wait_for_all() {
 }
 
 # in_browser SCRIPT ARGUMENT...: runs the scenarios of test/e2e/SCRIPT.
-in_browser() { python3 -B "$source_dir/test/e2e/$1" "${@:2}"; }
+in_browser() { CHROMEDRIVER_PORT=$(free_port) python3 -B "$source_dir/test/e2e/$1" "${@:2}"; }
 
 # test_commit DIR FILE [TEXT]: one more commit in DIR.
 test_commit() {

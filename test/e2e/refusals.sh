@@ -74,6 +74,6 @@ test_expect_success 'an administrator without a token does not count, and the so
   ann=$(token_of on_socket token create third --user ann)'
 
 test_expect_success 'the web UI names, marks and focuses the field' '
-  python3 -B "$source_dir/test/e2e/page_refusals.py" "$url" "$ann" "$short"'
+  in_browser page_refusals.py "$url" "$ann" "$short"'
 
 test_done

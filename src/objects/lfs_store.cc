@@ -12,10 +12,12 @@
 #include <string_view>
 #include <utility>
 
+#include "base/block_checksums.h"
 #include "base/fault_point.h"
 #include "env/device_error.h"
 #include "env/posix/hard_link.h"
 #include "objects/internal/common/lfs_part.h"
+#include "objects/lfs_range_check.h"
 
 namespace quorate::objects {
 namespace {
@@ -59,6 +61,7 @@ Status LfsStore::Check(const Sha256Digest& id,
 Status LfsStore::CheckAt(const std::string& path, const Sha256Digest& id,
                          const std::function<Status(std::size_t)>& on_bytes) const {
   Sha256Hasher hasher;
+  BlockChecksums checksums(kLfsPieceBytes);
   for (std::uint64_t at = 0;;) {
     const Result<std::string> piece = files_.ReadRange(path, at, kLfsPieceBytes);
     if (env::IsShortage(piece)) {
@@ -70,12 +73,16 @@ Status LfsStore::CheckAt(const std::string& path, const Sha256Digest& id,
                                : "cannot be read: " + piece.error().message());
     }
     hasher.Update(*piece);
+    checksums.Update(*piece);
     at += piece->size();
     QUORATE_TRY(on_bytes(piece->size()));
     if (piece->size() < kLfsPieceBytes) {
-      return hasher.Finish() == id ? Ok() : Status(LfsDamage(id, "has other bytes"));
+      break;
     }
   }
+  QUORATE_TRY(hasher.Finish() == id ? Ok() : Status(LfsDamage(id, "has other bytes")));
+  WriteLfsChecksums(path, ChecksumLfsSpans(id, std::move(checksums).Finish()));
+  return Ok();
 }
 
 // If the mark cannot be written, the next check tries again.

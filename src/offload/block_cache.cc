@@ -6,8 +6,12 @@
 #include <iterator>
 #include <utility>
 
+#include "base/block_checksums.h"
+
 namespace quorate::offload {
 namespace {
+
+constexpr std::size_t kCheckedPageBytes = 256 << 10;
 
 // The minimum bounds the number of files.
 std::uint64_t WeightOfBlock(std::size_t bytes) {
@@ -40,9 +44,15 @@ std::optional<std::string> BlockCache::Read(const BlockKey& key, std::size_t off
   const Block block = *found->second;
   lock.Unlock();
   const std::size_t size = std::min(size_max, block.bytes - offset);
-  if (Result<std::string> bytes = deps_.files.ReadRange(PathOf(block), offset, size);
-      bytes && bytes->size() == size) {
-    return *std::move(bytes);
+  const std::size_t first = offset / kCheckedPageBytes;
+  const std::size_t pages = (offset + size + kCheckedPageBytes - 1) / kCheckedPageBytes - first;
+  if (Result<std::string> bytes =
+          deps_.files.ReadRange(PathOf(block), first * kCheckedPageBytes,
+                                std::min(pages * kCheckedPageBytes, block.bytes));
+      bytes &&
+      ChecksumBlocks(*bytes, kCheckedPageBytes) ==
+          block.checksums.substr(first * BlockChecksums::kBytes, pages * BlockChecksums::kBytes)) {
+    return std::move(*bytes).substr(offset % kCheckedPageBytes, size);
   }
   Blocks removed;
   lock.Lock();
@@ -76,8 +86,13 @@ void BlockCache::Put(const BlockKey& key, std::string_view bytes, std::uint64_t 
   if (!Reserve(WeightOfBlock(bytes.size()))) {
     return;
   }
+  std::string checksums = ChecksumBlocks(bytes, kCheckedPageBytes);
   MutexLock lock(mutex_);
-  Blocks added = {{.key = key, .serial = ++serial_, .bytes = bytes.size(), .used_at = now_}};
+  Blocks added = {{.key = key,
+                   .serial = ++serial_,
+                   .bytes = bytes.size(),
+                   .checksums = std::move(checksums),
+                   .used_at = now_}};
   lock.Unlock();
   const bool is_written =
       deps_.files.CreateDirectories(folder_) && deps_.files.WriteFile(PathOf(added.front()), bytes);

@@ -3,7 +3,7 @@
 //
 // Only forks share blocks. The speed of a download would otherwise reveal that another repository has the same file.
 //
-// Safe from any thread; calls block on the disk. A failure of the disk only causes misses.
+// Safe from any thread; calls block on the disk. A failure of the disk only causes misses, and so do wrong bytes.
 #pragma once
 
 #include <chrono>
@@ -61,6 +61,7 @@ class BlockCache {
     BlockKey key;
     std::uint64_t serial = 0;  // The name of its file.
     std::size_t bytes = 0;
+    std::string checksums;  // The BlockChecksums of its pages.
     std::chrono::nanoseconds used_at{0};
   };
   using Blocks = std::list<Block>;

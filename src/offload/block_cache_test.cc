@@ -62,6 +62,16 @@ TEST_F(BlockCacheTest, ForgetsAFileAndTheBlocksThatWereOnTheirWay) {
   EXPECT_EQ(CountFiles(), 0U);
 }
 
+TEST_F(BlockCacheTest, TakesWrongBytesForAMiss) {
+  std::string bytes = std::string(256 << 10, 'a') + "bcd";
+  cache_.Put(Key(0), bytes, cache_.generation());
+  EXPECT_EQ(cache_.Read(Key(0), bytes.size() - 4, 3), "abc");
+  bytes.back() = 'x';
+  ASSERT_TRUE(disk_.WriteFile(folder_.path() + "/1", bytes));
+  EXPECT_EQ(cache_.Read(Key(0), bytes.size() - 1, 1), std::nullopt);
+  EXPECT_EQ(CountFiles(), 0U);
+}
+
 TEST_F(BlockCacheTest, GivesWayWhenTheDiskFills) {
   Put(Key(0));
   Put(Key(1));

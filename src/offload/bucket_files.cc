@@ -6,8 +6,7 @@
 #include <set>
 #include <string_view>
 
-#include "base/bytes.h"
-#include "base/crc32c.h"
+#include "base/block_checksums.h"
 
 namespace quorate::offload {
 namespace {
@@ -61,45 +60,11 @@ class Blockwise {
   std::optional<Coder> coder_;
 };
 
-// BlockChecksums computes the CRC-32C of each block of a file.
-class BlockChecksums {
- public:
-  static constexpr std::size_t kBytes = sizeof(std::uint32_t);
-
-  void Update(std::string_view bytes) {
-    while (!bytes.empty()) {
-      const std::string_view part = bytes.substr(0, kBlockBytes - filled_);
-      bytes.remove_prefix(part.size());
-      checksum_ = Crc32c(part, checksum_);
-      filled_ += part.size();
-      if (filled_ == kBlockBytes) {
-        EndBlock();
-      }
-    }
-  }
-
-  std::string Finish() && {
-    if (filled_ > 0) {
-      EndBlock();
-    }
-    return std::move(checksums_);
-  }
-
-  static bool Contradicts(std::string_view checksums, std::uint64_t block, std::string_view bytes) {
-    return (block + 1) * kBytes <= checksums.size() &&
-           ReadBigEndian32(checksums.substr(block * kBytes)) != Crc32c(bytes);
-  }
-
- private:
-  void EndBlock() {
-    AppendBigEndian32(checksums_, std::exchange(checksum_, 0));
-    filled_ = 0;
-  }
-
-  std::string checksums_;
-  std::uint32_t checksum_ = 0;
-  std::size_t filled_ = 0;
-};
+bool Contradicts(std::string_view checksums, std::uint64_t block, std::string_view bytes) {
+  return (block + 1) * BlockChecksums::kBytes <= checksums.size() &&
+         !checksums.substr(block * BlockChecksums::kBytes)
+              .starts_with(ChecksumBlocks(bytes, kBlockBytes));
+}
 
 Error AsStorageFailure(const Error& error) {
   return archive::AsBucketFailure(Error(Code::kUnavailable, error.message()));
@@ -181,7 +146,7 @@ Status BucketFiles::Read(const Copy& copy, const Append& sink) const {
 }
 
 Result<std::string> BucketFiles::Verify(const Copy& copy, const Append& sink) const {
-  BlockChecksums checksums;
+  BlockChecksums checksums(kBlockBytes);
   QUORATE_TRY(Read(copy, [&](std::string_view bytes) {
     checksums.Update(bytes);
     return sink(bytes);
@@ -198,8 +163,7 @@ Result<std::string> BucketFiles::ReadBlock(const txn::LfsFile& file, std::uint64
     return stored ? HasOtherBytes(copy) : AsReadFailure(copy, stored.error());
   }
   if (!cipher_) {  // A cipher authenticates each block itself.
-    return BlockChecksums::Contradicts(file.checksums, block, *stored) ? HasOtherBytes(copy)
-                                                                       : std::move(stored);
+    return Contradicts(file.checksums, block, *stored) ? HasOtherBytes(copy) : std::move(stored);
   }
   std::string bytes;
   bytes.reserve(size);

@@ -104,7 +104,7 @@ Status Repairs::Repair(const txn::LfsFile& file) {
   if (from_cache || from_cache.error().code() != Code::kCorruption) {
     return from_cache;
   }
-  if (family) {  // The cache has damaged blocks too.
+  if (family) {  // A block was damaged or evicted.
     deps_.cache.Forget(file.id);
   }
   return place_.node.meta().status().leading ? RepairFromArchive(file) : Ok();

@@ -53,6 +53,15 @@ test_expect_success 'damaged bytes never make a complete answer, and the downloa
   same "$(lfs_get "$(at $node)" w/7.bin)" 200 && cmp got w/7.bin &&
   test_must_fail lfs_get "$(at $node)" w/large.bin && same "$(lfs_get "$(at $node)" w/large.bin)" 200 && cmp got w/large.bin'
 
+test_expect_success 'a range has no damaged byte, also if the file has lost its checksums' '
+  node=${voters[1]} && has_checksums() { python3 -c "import os, sys; sys.exit(not os.listxattr(sys.argv[1]))" "$(stored $node w/large.bin)"; } &&
+  has_checksums && cp "$(stored $node w/large.bin)" bare && mv bare "$(stored $node w/large.bin)" && ! has_checksums &&
+  same "$(lfs_get "$(at $node)" w/large.bin --range 5-5)" 206 && has_checksums &&
+  for file in w/7.bin w/large.bin; do
+    damage "$(stored $node $file)" && same "$(lfs_get "$(at $node)" $file --range 1-)" 206 && tail -c +2 $file | cmp - got &&
+    cmp "$(stored $node $file)" $file || return 1
+  done'
+
 test_expect_success 'a file that is lost before its entry is applied costs no replica' '
   node=${voters[1]} && printf "[unsafe]\nfault_points = \"txn.before_apply=delay:1000\"\n" >slow.toml &&
   lose $node && start_member $node --config "$PWD/slow.toml" && same "$(lfs_get "$(at $node)" w/7.bin)" 200 &&

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -33,7 +34,7 @@
 namespace quorate::service {
 namespace {
 
-constexpr std::size_t kLfsPieceBytes = 1 << 20;
+using objects::kLfsPieceBytes;
 
 void CountLfsBytes(const Services& services, const std::string& operation, std::size_t bytes) {
   services.deps.metrics
@@ -42,17 +43,20 @@ void CountLfsBytes(const Services& services, const std::string& operation, std::
       .Add(static_cast<double>(bytes));
 }
 
+// Blocks.
+Status HashLfsFile(cluster::Repository& repository, const Sha256Digest& id) {
+  return repository.objects().lfs().Check(id, [closing = repository.closing()](std::size_t) {
+    return closing.stop_requested() ? Status(Error(Code::kCancelled, "the replica closes")) : Ok();
+  });
+}
+
 // Hashes the file if a reader has found it damaged, here or in a fork that links it. Blocks.
 bool IsDamaged(cluster::Repository& repository, const Sha256Digest& id) {
-  const objects::LfsStore& store = repository.objects().lfs();
-  const std::string path = store.PathOf(id);
+  const std::string path = repository.objects().lfs().PathOf(id);
   if (!objects::IsLfsFileDoubted(path)) {
     return false;
   }
-  const auto proceed = [closing = repository.closing()](std::size_t) {
-    return closing.stop_requested() ? Status(Error(Code::kCancelled, "the replica closes")) : Ok();
-  };
-  if (!store.Check(id, proceed)) {
+  if (!HashLfsFile(repository, id)) {
     return true;
   }
   objects::TrustLfsFile(path);
@@ -340,7 +344,9 @@ Awaitable<Result<std::string>> LfsDownload::Read(std::uint64_t offset, std::uint
   Result<std::string> piece = co_await ReadOnce(offset, end);
   if (!piece && piece.error().code() == Code::kCorruption) {
     const Status repaired = co_await Repair();
-    if (repaired && offset == 0) {  // The client has none of the damaged bytes.
+    if (repaired && (offset == 0 || hasher_ == nullptr)) {  // The client has no damaged bytes.
+      held_.reset();
+      range_check_.reset();
       piece = co_await ReadOnce(offset, end);
     }
   }
@@ -348,6 +354,9 @@ Awaitable<Result<std::string>> LfsDownload::Read(std::uint64_t offset, std::uint
 }
 
 Awaitable<Result<std::string>> LfsDownload::ReadOnce(std::uint64_t offset, std::uint64_t end) {
+  if (offset == 0 && end == size_) {
+    hasher_ = std::make_unique<Sha256Hasher>();
+  }
   Result<std::optional<std::string>> here =
       co_await net::OnPool(services_.deps.lfs_bytes, [&] { return ReadHere(offset, end); });
   if (!here) {
@@ -367,7 +376,7 @@ Awaitable<Result<std::string>> LfsDownload::ReadOnce(std::uint64_t offset, std::
   }
   // The whole rest of the block, because the cache may not have taken it.
   co_return co_await net::OnPool(services_.deps.lfs_bytes, [&] {
-    return Check((*block)->substr(offset % offload::kBlockBytes, end - offset), offset, end);
+    return Check((*block)->substr(offset % offload::kBlockBytes, end - offset), offset);
   });
 }
 
@@ -405,6 +414,20 @@ Result<std::string> LfsDownload::ReadPiece(std::uint64_t offset, std::size_t siz
   return held_->failed() ? piece : std::move(kept);
 }
 
+// Blocks. The hash covers a download of the whole file.
+Status LfsDownload::CheckRange(std::uint64_t begin, std::uint64_t end) {
+  if (hasher_ != nullptr) {
+    return Ok();
+  }
+  if (!range_check_) {
+    range_check_.emplace(id_, size_,
+                         objects::ReadLfsChecksums(repository_.objects().lfs().PathOf(id_)));
+  }
+  return range_check_->Cover(begin, end,
+                             {.read = std::bind_front(&LfsDownload::ReadPiece, this),
+                              .hash = [this] { return HashLfsFile(repository_, id_); }});
+}
+
 // Blocks. Returns nullopt if the piece must come from the bucket.
 Result<std::optional<std::string>> LfsDownload::ReadHere(std::uint64_t offset, std::uint64_t end) {
   const std::size_t size_max = std::min<std::uint64_t>(end - offset, kLfsPieceBytes);
@@ -412,25 +435,27 @@ Result<std::optional<std::string>> LfsDownload::ReadHere(std::uint64_t offset, s
     Locate();  // A purge ends the download.
   }
   if (!in_bucket_) {
+    // The check comes first, because a repair may replace the file in between.
+    const Status intact = CheckRange(offset, offset + size_max);
     Result<std::string> piece = ReadPiece(offset, size_max);
+    if (piece && !intact) {
+      piece = intact.error();
+    }
     if (!piece) {
       Locate();
     }
     if (!in_bucket_) {
-      return std::optional(QUORATE_TRY(Check(QUORATE_TRY(std::move(piece)), offset, end)));
+      return std::optional(QUORATE_TRY(Check(QUORATE_TRY(std::move(piece)), offset)));
     }
     held_.reset();
   }
   std::optional<std::string> cached =
       services_.deps.lfs_bucket->ReadCached(repository_.partition(), *in_bucket_, offset, size_max);
-  return cached ? std::optional(QUORATE_TRY(Check(*std::move(cached), offset, end))) : std::nullopt;
+  return cached ? std::optional(QUORATE_TRY(Check(*std::move(cached), offset))) : std::nullopt;
 }
 
 // Blocks.
-Result<std::string> LfsDownload::Check(std::string piece, std::uint64_t offset, std::uint64_t end) {
-  if (offset == 0 && end == size_) {
-    hasher_ = std::make_unique<Sha256Hasher>();
-  }
+Result<std::string> LfsDownload::Check(std::string piece, std::uint64_t offset) {
   if (hasher_ != nullptr) {
     hasher_->Update(piece);
   }

@@ -18,6 +18,7 @@
 #include "env/posix/mapped_file.h"
 #include "net/asio.h"
 #include "net/client.h"
+#include "objects/lfs_range_check.h"
 #include "service/admission/admission.h"
 #include "service/request_context.h"
 #include "service/services.h"
@@ -82,8 +83,9 @@ class LfsDownload {
 
   // Returns at least one byte from `offset` on, and none from `end` on. REQUIRES: offset < end <= size.
   //
-  // Checks the id if the calls read the whole file in order, and repairs a damaged file. kCorruption then takes the place
-  // of the last piece, unless that is also the first. kUnavailable: the bucket is away.
+  // Each call must continue the last one. A part of the file is checked before it is returned, and the whole file by its
+  // id. A damaged file is repaired, but kCorruption takes the place of the last piece of a whole file, unless that is
+  // also the first. kUnavailable: the bucket is away.
   Awaitable<Result<std::string>> Read(std::uint64_t offset, std::uint64_t end);
 
  private:
@@ -99,8 +101,9 @@ class LfsDownload {
   Awaitable<Result<std::string>> ReadOnce(std::uint64_t offset, std::uint64_t end);
   void Locate();
   Result<std::string> ReadPiece(std::uint64_t offset, std::size_t size_max);
+  Status CheckRange(std::uint64_t begin, std::uint64_t end);
   Result<std::optional<std::string>> ReadHere(std::uint64_t offset, std::uint64_t end);
-  Result<std::string> Check(std::string piece, std::uint64_t offset, std::uint64_t end);
+  Result<std::string> Check(std::string piece, std::uint64_t offset);
 
   const Services& services_;
   cluster::Repository& repository_;
@@ -110,6 +113,7 @@ class LfsDownload {
   std::optional<txn::LfsFile> in_bucket_;  // The record, while the bucket has the file.
   Admission::Grant permit_;
   std::unique_ptr<Sha256Hasher> hasher_;  // Null: the client gets only a part.
+  std::optional<objects::LfsRangeCheck> range_check_;
 };
 
 }  // namespace quorate::service

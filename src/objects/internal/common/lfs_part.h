@@ -2,21 +2,20 @@
 // removes the file, unless LfsStore::Place() has moved the file.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "base/block_checksums.h"
 #include "base/digest.h"
 #include "base/result.h"
 #include "env/file_system.h"
+#include "objects/lfs_range_check.h"
 #include "objects/lfs_store.h"
 
 namespace quorate::objects {
-
-inline constexpr std::size_t kLfsPieceBytes = 1 << 20;
 
 class LfsStore::Part {
  public:
@@ -38,6 +37,7 @@ class LfsStore::Part {
   Status Append(std::string_view bytes) {
     constexpr std::uint64_t kWriteEvery = 1 << 20;
     hasher_.Update(bytes);
+    checksums_.Update(bytes);
     QUORATE_TRY(file_->Append(bytes));
     const std::uint64_t before = std::exchange(size_, size_ + bytes.size());
     return before / kWriteEvery == size_ / kWriteEvery ? Ok() : file_->WriteBehind();
@@ -46,7 +46,9 @@ class LfsStore::Part {
   // Closes the file, and returns the SHA-256 of its bytes. Call it once.
   Result<Sha256Digest> Close() {
     QUORATE_TRY(file_->Close());
-    return hasher_.Finish();
+    const Sha256Digest id = hasher_.Finish();
+    WriteLfsChecksums(path_, ChecksumLfsSpans(id, std::move(checksums_).Finish()));
+    return id;
   }
 
  private:
@@ -54,6 +56,7 @@ class LfsStore::Part {
   const std::string path_;
   std::unique_ptr<env::WritableFile> file_;
   Sha256Hasher hasher_;
+  BlockChecksums checksums_{kLfsPieceBytes};
   std::uint64_t size_ = 0;
 };
 

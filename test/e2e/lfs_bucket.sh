@@ -123,8 +123,14 @@ test_expect_success 'the archive restores without the bucket, and the result can
   lfs_clones "$node_url/art.git" w && kill $trial && wait $trial &&
   test_must_fail "$QUORATE" restore archive --data small --config same.toml 2>said && grep "belongs to another cluster" said'
 
+test_expect_success 'an interrupted restore into a bucket does not continue without it' '
+  mkdir second && table "$PWD/second" >second.toml && slow=$(ls archive/lfs/*/"$(lfs_id w/huge.bin)".*) && mv "$slow" aside && mkfifo "$slow" &&
+  { "$QUORATE" restore archive --data small --config second.toml & } && restoring=$! && other_pids+=("$restoring") &&
+  { kill -KILL $restoring && ! wait $restoring; } >"$slow" && mv aside "$slow" &&
+  test_must_fail "$QUORATE" restore archive --data small 2>said && grep "the same --config" said'
+
 test_expect_success 'a restore into a new bucket needs no disk for the files' '
-  mkdir second && table "$PWD/second" >second.toml && "$QUORATE" restore archive --data small --config second.toml && prints_nothing stored small &&
+  "$QUORATE" restore archive --data small --config second.toml && prints_nothing stored small &&
   start_node small "$PWD/small" --config second.toml && small=$node_pid && lfs_clones "$node_url/art.git" w && kill $small && wait $small'
 
 test_expect_success 'an export of a node needs the bucket' '

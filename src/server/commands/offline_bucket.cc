@@ -4,6 +4,7 @@
 #include <string_view>
 #include <vector>
 
+#include "offload/records.h"
 #include "server/commands/archive_arguments.h"
 #include "server/config/config.h"
 #include "server/config/lfs_options.h"
@@ -25,6 +26,15 @@ Result<std::unique_ptr<OfflineBucket>> OfflineBucket::Open(const std::string& co
   bucket->files_ = QUORATE_TRY(
       offload::BucketFiles::Open(WithPatience(bucket->options_.place), bucket->disk_, "1"));
   return bucket;
+}
+
+Status OfflineBucket::CheckIsNotNeeded(cluster::Node& node) {
+  if (QUORATE_TRY(QUORATE_TRY(txn::AwaitSnapshot(node.meta())).FindKey(offload::kUsedKey))) {
+    return Error(Code::kAlreadyExists,
+                 "this restore has put LFS files into a bucket. Repeat it with the same --config, "
+                 "or empty the directory");
+  }
+  return Ok();
 }
 
 Result<archive::WriteToBucket> OfflineBucket::ClaimFor(cluster::Node& node) {

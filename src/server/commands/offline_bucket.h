@@ -22,6 +22,9 @@ class OfflineBucket {
   // Returns null for an empty `config_file`. Fails with kInvalidArgument if the file has no lfs.target.
   static Result<std::unique_ptr<OfflineBucket>> Open(const std::string& config_file);
 
+  // Fails with kAlreadyExists if an interrupted restore into `node` has used a bucket.
+  static Status CheckIsNotNeeded(cluster::Node& node);
+
   // Makes the bucket that of `node`, which must stand alone and outlive all uses of the result. Call it once.
   Result<archive::WriteToBucket> ClaimFor(cluster::Node& node);
   // Writes any intact copy of a file to `path`.

@@ -198,6 +198,8 @@ Result<Totals> RestoreInto(const std::string& data, const archive::ArchiveFiles&
     // Another attempt needs another bucket, so the advice to resume would mislead.
     options.write_to_bucket = QUORATE_TRY(
         writer ? std::move(writer) : Error(Code::kAlreadyExists, writer.error().message()));
+  } else {
+    QUORATE_TRY(OfflineBucket::CheckIsNotNeeded(local->node()));
   }
   options.with_consumers = true;
   if (::isatty(STDERR_FILENO) == 1) {

@@ -276,15 +276,18 @@ Result<BucketStatus> LfsBucket::Describe() {
   const cluster::Node& node = deps_.node;
   const txn::Snapshot meta = QUORATE_TRY(node.meta().LocalSnapshot());
   BucketStatus status{.recalls = QUORATE_TRY(meta.FindKey(kRecallKey)).has_value()};
-  QUORATE_TRY(ForEachRecord(meta, kUnusedKeys, [&status](std::string_view, std::string_view) {
-    ++status.unused_copies;
-    return Ok();
-  }));
   Question question;
-  for (const auto& [name, file] : QUORATE_TRY(ReadDamage(meta))) {
-    if (status.damaged_count++ < kDamagedShown) {
-      status.damaged[file.id].size = file.size;
-      question.ids.insert(file.id);
+  if (parts_ != nullptr ||
+      !status.recalls) {  // No round ends the marks of a bucket that was given up.
+    QUORATE_TRY(ForEachRecord(meta, kUnusedKeys, [&status](std::string_view, std::string_view) {
+      ++status.unused_copies;
+      return Ok();
+    }));
+    for (const auto& [name, file] : QUORATE_TRY(ReadDamage(meta))) {
+      if (status.damaged_count++ < kDamagedShown) {
+        status.damaged[file.id].size = file.size;
+        question.ids.insert(file.id);
+      }
     }
   }
   // The holds come first, so that a file that moves meanwhile is counted at least once.

@@ -102,9 +102,9 @@ Status Ownership::CheckIsEmpty() {
   return Error(
       Code::kInvalidArgument,
       fmt::format("{} {}; lfs.target needs an empty prefix or folder", place_.files.address(),
-                  is_claimed
-                      ? "belongs to another cluster, or to the one from which this one was restored"
-                      : "has other files"));
+                  is_claimed ? "belongs to another cluster or another lfs.key_file, or to the "
+                               "cluster from which this one was restored"
+                             : "has other files"));
 }
 
 Status Ownership::Compare() {

@@ -73,9 +73,9 @@ Status PurgeCopies(const Place& place, const Rivals& rivals, cluster::Repository
   }
   QUORATE_TRY(TakeCensus(place.node, {.ids = ids}, visit, cancelled));
   if (HasReplicasSetAside(place.node, repository.partition())) {
-    return Error(
-        Code::kUnavailable,
-        "a replica that a node has set aside may need the file; see `quorate cluster status`");
+    return Error(Code::kUnavailable,
+                 "a node does not answer, or has set aside a replica that may need the file; see "
+                 "`quorate cluster status`");
   }
   QUORATE_TRY(DeleteCopies(place, doomed | std::views::values | std::ranges::to<std::vector>()));
   QUORATE_TRY(Ask(place.node, ListNodes(place.node, Asked::kAll), {.forgotten = ids}));

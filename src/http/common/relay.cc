@@ -262,9 +262,9 @@ Awaitable<Status> Relay::ReadAnswerHead() {
   if (moved_) {
     const std::string reason = PercentDecodeLeniently(
         FromBeast(parser.get()[boost::string_view(kMovedHeader.data(), kMovedHeader.size())]));
-    co_return NoAnswer(reason.size() > 1   ? reason
-                       : required_.empty() ? "its replica has moved"
-                                           : "it does not take such a request");
+    co_return reason.size() > 1
+        ? Error(Code::kUnavailable, reason)
+        : NoAnswer(required_.empty() ? "its replica has moved" : "it does not take such a request");
   }
   for (const auto& field : parser.get()) {
     const std::string_view name = FromBeast(field.name_string());

@@ -93,10 +93,20 @@ pub fn may_change_conf(node: &Node, change: &ConfChangeV2) -> c_int {
 }
 
 /// A leader that is no voter any more must step down. The engine lets it lead on, and unwraps its
-/// own, missing, progress at the next commit.
+/// own, missing, progress at the next commit. A successor campaigns at once, because the followers
+/// would otherwise wait for an election timeout.
 pub fn step_down_if_unseated(node: &mut Node) {
     let raft = &mut node.raw.raft;
     if raft.state == StateRole::Leader && !raft.promotable() && !node.allow_remove_leader {
+        let peers = raft.prs();
+        let successor = peers
+            .iter()
+            .filter(|(id, _)| peers.conf().voters().contains(**id))
+            .map(|(id, progress)| (progress.matched, *id))
+            .max();
+        if let Some((_, id)) = successor {
+            raft.send_timeout_now(id);
+        }
         let term = raft.term;
         raft.become_follower(term, 0);
     }

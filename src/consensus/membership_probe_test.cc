@@ -186,9 +186,8 @@ TEST(MembershipProbe, LeaderRemovedByItsPredecessorsChangeStepsDown) {
   EXPECT_NE(net.status(2).role, Role::kLeader);
   EXPECT_EQ(net.at(2).disk().conf_state.ToString(), "voters=(1 3) learners=()");
 
-  net.Ticks(60);
   const std::uint64_t leader = net.Leader();
-  ASSERT_TRUE(leader == 1 || leader == 3) << leader;
+  ASSERT_TRUE(leader == 1 || leader == 3) << "no tick has passed, and the leader is " << leader;
   ASSERT_TRUE(net.Propose(leader, "b"));
   net.Settle();
   EXPECT_TRUE(net.Applied(leader, "b"));

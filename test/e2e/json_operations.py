@@ -187,7 +187,10 @@ def compare_write(kind: str, route: str, body: dict[str, object], words: list[st
         status, answer = call(route, body)
     else:
         seen[f"clean {kind}"] += 1
-    run("commit", "--quiet", "--cleanup=strip", *(["--message", str(body["message"])] if "message" in body else ["--no-edit"]))
+    if kind == "cherry-pick":  # One that commits at once keeps the message as it is.
+        run("commit", "--quiet", "--cleanup=verbatim", "--reset-author", "--reuse-message", words[-1])
+    else:
+        run("commit", "--quiet", "--cleanup=strip", *(["--message", str(body["message"])] if "message" in body else ["--no-edit"]))
     same(status, 200, body, answer)
     # Where renames collide, Git can leave markers in a file that it does not list. They name the sides in other words here.
     if not conflicts or run("grep", "--quiet", "^<<<<<<<<", "HEAD").returncode:

@@ -22,7 +22,7 @@ elseif(CMAKE_CXX_COMPILER_ID MATCHES Clang)
   # Clang would take the standard library of the system's GCC, which may be too old.
   execute_process(COMMAND g++ -print-libgcc-file-name OUTPUT_VARIABLE libgcc COMMAND_ERROR_IS_FATAL ANY)
   cmake_path(GET libgcc PARENT_PATH gcc_folder)
-  add_compile_options(--gcc-install-dir=${gcc_folder})
+  add_compile_options($<$<COMPILE_LANGUAGE:CXX>:--gcc-install-dir=${gcc_folder}>)
   add_link_options(--gcc-install-dir=${gcc_folder})
 endif()
 

@@ -45,6 +45,10 @@ pub unsafe extern "C" fn qr_step(node: *mut Node, message: Slice) -> c_int {
         }
         let Some(message) = polls::filter(node, message) else { return OK };
         transfers::note(node, &message);
+        if message.get_msg_type() == MessageType::MsgTimeoutNow && guards::election_must_wait(node)
+        {
+            return OK; // A tick repeats the order.
+        }
         let may_restore = message.get_msg_type() == MessageType::MsgSnapshot;
         let status = status_of_result(probes::step(node, message));
         if may_restore {

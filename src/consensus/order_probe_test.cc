@@ -60,7 +60,7 @@ TEST(OrderProbe, SoleVoterWaitsForItsOwnSync) {
   EXPECT_EQ(replica.status().role, Role::kLeader);
 }
 
-TEST(OrderProbe, RawEnginePanicsOnTimeoutNowAtASoleVoterWithUnsyncedEntries) {
+TEST(OrderProbe, SoleVoterObeysAnOrderToCampaignAfterItsOwnSync) {
   ModelReplica replica(ReplicaId{2}, ModelDisk::Bootstrapped({ReplicaId{2}}));
   ASSERT_TRUE(replica.Start());
   ASSERT_TRUE(replica.node().Step(AppendOf(1, 2)));
@@ -68,7 +68,12 @@ TEST(OrderProbe, RawEnginePanicsOnTimeoutNowAtASoleVoterWithUnsyncedEntries) {
 
   const WireMessage now{
       .type = MessageType::kTimeoutNow, .from = 1, .to = 2, .term = 1, .entries = {}};
-  EXPECT_EQ(replica.node().Step(now.Encode()).error().code(), Code::kCorruption);
+  ASSERT_TRUE(replica.node().Step(now.Encode()));
+  EXPECT_EQ(replica.status().role, Role::kFollower);
+
+  replica.Sync(9, Nowhere);
+  ASSERT_TRUE(replica.node().Tick());
+  EXPECT_EQ(replica.status().role, Role::kLeader);
 }
 
 TEST(OrderProbe, AppliedMayNotLeaveItsRange) {

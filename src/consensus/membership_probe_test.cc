@@ -161,8 +161,7 @@ TEST(MembershipProbe, RawEngineRemovedLeaderBlocksElectionsForEver) {
 }
 
 // 1 proposes to remove 2, and 2 becomes leader before that is applied: nobody removed itself.
-TEST(MembershipProbe, LeaderRemovedByItsPredecessorsChangeStepsDown) {
-  ProbeNet net({1, 2, 3}, kThreeVoters);
+void HandOverToRemovedReplica(ProbeNet& net) {
   net.Elect(1);
   ASSERT_TRUE(net.Propose(1, "a"));
   net.Settle();
@@ -177,20 +176,53 @@ TEST(MembershipProbe, LeaderRemovedByItsPredecessorsChangeStepsDown) {
       .to = 2,
       .term = net.status(2).term.value,
       .entries = {}}.Encode()));
-  const Term before = net.status(1).term;
   net.drop = nullptr;
+}
+
+void ExpectProgressWithoutRemovedReplica(ProbeNet& net) {
+  const std::uint64_t leader = net.Leader();
+  ASSERT_TRUE(leader == 1 || leader == 3) << leader;
+  ASSERT_TRUE(net.Propose(leader, "b"));
+  net.Settle();
+  EXPECT_TRUE(net.Applied(1, "b"));
+  EXPECT_TRUE(net.Applied(3, "b"));
+}
+
+TEST(MembershipProbe, LeaderRemovedByItsPredecessorsChangeHandsOverWithoutATick) {
+  ProbeNet net({1, 2, 3}, kThreeVoters);
+  HandOverToRemovedReplica(net);
+  const Term before = net.status(1).term;
   net.Settle();
 
   EXPECT_GT(net.status(3).term, before) << "2 did lead for a moment";
   EXPECT_TRUE(net.at(2).up());
   EXPECT_NE(net.status(2).role, Role::kLeader);
   EXPECT_EQ(net.at(2).disk().conf_state.ToString(), "voters=(1 3) learners=()");
+  ExpectProgressWithoutRemovedReplica(net);
+}
 
-  const std::uint64_t leader = net.Leader();
-  ASSERT_TRUE(leader == 1 || leader == 3) << "no tick has passed, and the leader is " << leader;
-  ASSERT_TRUE(net.Propose(leader, "b"));
+TEST(MembershipProbe, OrderToTheSuccessorMayBeLostOrComeLate) {
+  ProbeNet net({1, 2, 3}, kThreeVoters);
+  HandOverToRemovedReplica(net);
+  std::vector<Envelope> orders;
+  net.drop = [&](const Envelope& envelope) {
+    const bool is_order = envelope.message.Is(MessageType::kTimeoutNow);
+    if (is_order) {
+      orders.push_back(envelope);
+    }
+    return is_order;
+  };
   net.Settle();
-  EXPECT_TRUE(net.Applied(leader, "b"));
+  ASSERT_EQ(orders.size(), 1U);
+  EXPECT_EQ(net.Leader(), 0U);
+
+  net.drop = nullptr;
+  net.Ticks(60);
+  const Term elected = net.status(1).term;
+  net.queue.insert(net.queue.end(), 2, orders.front());
+  net.Settle();
+  EXPECT_EQ(net.status(1).term, elected) << "an order of an earlier term starts no election";
+  ExpectProgressWithoutRemovedReplica(net);
 }
 
 TEST(MembershipProbe, ExplicitJointStaysUntilAnEmptyChange) {

@@ -4,6 +4,7 @@ require_relative 'client'
 
 USER = { gl_id: 'user-1', gl_username: 'ann', name: 'Ann', email: 'ann@example.org' }.freeze
 ACKNOWLEDGED_AT_LEAST = 2 # By each writer, before and after the kill.
+LEAD_MAX = 5 # A merge fails if its branch moves, so on a slow machine it would lose every race.
 
 class Writer
   attr_reader :acknowledged
@@ -60,11 +61,20 @@ end
 # Each port has two writers, which race for one branch. The process `victim` is killed among their writes.
 def storm(round, victim, *ports)
   running = true
-  writers = ports.each_with_index.to_a.product(%i[commit_once merge_once]).to_h do |(port, index), act|
-    writer = Writer.new(port, 'project.git', "line-#{index}")
-    [writer, Thread.new do
-      (1..).take_while { |count| running && (writer.send(act, "#{act}-#{round}-#{index}-#{count}") || true) && sleep(rand / 5) }
-    end]
+  writers = {}
+  ports.each_with_index do |port, index|
+    rivals = %i[commit_once merge_once].to_h { |act| [act, Writer.new(port, 'project.git', "line-#{index}")] }
+    rivals.each do |act, writer|
+      writers[writer] = Thread.new do
+        (1..).each do |count|
+          sleep 0.01 while running && writer.acknowledged > rivals.values.map(&:acknowledged).min + LEAD_MAX
+          break unless running
+
+          writer.send(act, "#{act}-#{round}-#{index}-#{count}")
+          sleep(rand / 5)
+        end
+      end
+    end
   end
   wait_for_each(writers.keys)
   Process.kill('KILL', victim.to_i)

@@ -113,6 +113,7 @@ Status Mover::Run() {
     lingering_.pop_front();
   }
   FollowCluster();
+  FollowRepairs();
   ReviewOpen();
   // Without the bucket every replica would fail, and the node would never rest.
   Status ran = ownership_.CheckLast() ? queue_->Run(place_.cancelled) : Ok();
@@ -126,13 +127,9 @@ Status Mover::Run() {
 void Mover::FollowCluster() {
   const std::vector<NodeId> live = ListNodes(place_.node, Asked::kLiveVoters);
   const bool recalls = HasLocalKey(place_.node.metadata(), kRecallKey);
-  const Result<txn::Snapshot> meta = place_.node.meta().LocalSnapshot();
-  const auto damage = meta ? ReadDamage(*meta) : meta.error();
-  const std::size_t damaged_before = std::exchange(damaged_, damage ? damage->size() : damaged_);
   const std::chrono::nanoseconds now = place_.clock.Monotonic();
   MutexLock lock(mutex_);
-  if (live == live_ && recalls == recalls_ && now < next_pass_ &&
-      (!recalls || damaged_ >= damaged_before)) {
+  if (live == live_ && recalls == recalls_ && now < next_pass_) {
     return;
   }
   live_ = live;
@@ -141,6 +138,35 @@ void Mover::FollowCluster() {
   lock.Unlock();
   next_pass_ = now + 1h;
   queue_->RequestPass();
+}
+
+// A recall continues with each skipped file that has no mark of damage. A repair may be so quick that the mark is never
+// seen here, and the pause leaves time to set it.
+void Mover::FollowRepairs() {
+  const Result<txn::Snapshot> meta = place_.node.meta().LocalSnapshot();
+  const auto damage = meta ? ReadDamage(*meta) : meta.error();
+  damaged_ = damage ? damage->size() : damaged_;
+  const std::chrono::nanoseconds now = place_.clock.Monotonic();
+  if (!damage || damaged_ >= Repairs::kMarksMax || now < next_retry_) {
+    return;
+  }
+  next_retry_ = now + 5s;
+  const auto marked = *damage | std::views::values | std::views::transform(&txn::LfsFile::id) |
+                      std::ranges::to<std::set>();
+  std::set<PartitionId> due;
+  MutexLock lock(mutex_);
+  for (auto one = skipped_.begin(); recalls_ && one != skipped_.end();) {
+    if (marked.contains(one->second)) {
+      ++one;
+    } else {
+      due.insert(one->first);
+      one = skipped_.erase(one);
+    }
+  }
+  lock.Unlock();
+  for (const PartitionId partition : due) {
+    queue_->Review(partition);
+  }
 }
 
 // The scanner offers a replica when it opens or closes, and not for each upload. Reviews take a tenth of the time at most.

@@ -53,6 +53,7 @@ class Mover {
   };
 
   void FollowCluster();
+  void FollowRepairs();
   void ReviewOpen();
   bool IsDesignated(const cluster::ScannedReplica& replica) const;
   cluster::Delay FindDue(const cluster::ScannedReplica& replica);
@@ -75,6 +76,7 @@ class Mover {
   std::map<PartitionId, Reviewed> reviewed_;
   std::chrono::nanoseconds next_review_{0};
   std::chrono::nanoseconds next_pass_{0};
+  std::chrono::nanoseconds next_retry_{0};
   std::size_t damaged_ = 0;
   // The holds of commits with an unknown outcome, each with its end.
   std::deque<std::pair<std::chrono::nanoseconds, std::vector<archive::BucketCopy>>> lingering_;

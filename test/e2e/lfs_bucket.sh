@@ -141,9 +141,9 @@ test_expect_success 'an empty replacement of a lost bucket fills from the archiv
   rm -r "$bucket" && mkdir "$bucket" && eventually reports lfs_bucket_unusable && at 1 lfs bucket adopt &&
   for file in w/*.bin gone/*.bin; do eventually copy_of "$file" || return 1; done && eventually is_quiet && lfs_clones "$(art 2)" w'
 
-test_expect_success 'a recall brings all files back, even above a quota, and the bucket is no longer needed' '
-  at 1 quota set art --each 1k && at 2 lfs bucket recall && counts files_in_bucket 0 &&
+test_expect_success 'a recall brings all files back, even damaged ones and above a quota, and the bucket is no longer needed' '
+  damage "$(copy_of w/medium.bin)" && at 1 quota set art --each 1k && at 2 lfs bucket recall && counts files_in_bucket 0 &&
   for node in 1 2 4; do restart $node plain || return 1; done && rm -r "$bucket" &&
-  for node in 1 2 4; do lfs_clones "$(art $node)" w || return 1; done && is_quiet && at 1 repo fsck art'
+  for node in 1 2 4; do lfs_clones "$(art $node)" w || return 1; done && is_quiet && counts unused_copies 0 && counts damaged 0 && at 1 repo fsck art'
 
 test_done

@@ -26,6 +26,11 @@ std::string ChecksumSpan(const Sha256Digest& id, std::string_view pieces) {
   return checksum;
 }
 
+bool HasChecksum(std::string_view checksums, std::uint64_t index, std::string_view checksum) {
+  return index * BlockChecksums::kBytes < checksums.size() &&
+         checksums.substr(index * BlockChecksums::kBytes, BlockChecksums::kBytes) == checksum;
+}
+
 }  // namespace
 
 std::string ChecksumLfsSpans(const Sha256Digest& id, std::string_view pieces) {
@@ -54,31 +59,28 @@ void WriteLfsChecksums(const std::string& path, const std::string& checksums) {
   }
 }
 
-Status LfsRangeCheck::Cover(std::uint64_t begin, std::uint64_t end, const Deps& deps) {
-  const std::uint64_t span_bytes =
-      CountPiecesPerSpan((size_ + kLfsPieceBytes - 1) / kLfsPieceBytes) * kLfsPieceBytes;
-  const auto agrees = [&](std::uint64_t span) -> Result<bool> {
-    if (checksums_.size() <= span * BlockChecksums::kBytes) {
-      return false;
-    }
-    BlockChecksums pieces(kLfsPieceBytes);
-    for (std::uint64_t at = span * span_bytes; at < std::min((span + 1) * span_bytes, size_);
-         at += kLfsPieceBytes) {
-      pieces.Update(QUORATE_TRY(deps.read(at, kLfsPieceBytes)));
-    }
-    return checksums_.substr(span * BlockChecksums::kBytes, BlockChecksums::kBytes) ==
-           ChecksumSpan(id_, std::move(pieces).Finish());
-  };
-  while (covered_ < end) {
-    const std::uint64_t span = std::max(begin, covered_) / span_bytes;
-    if (QUORATE_TRY(agrees(span))) {
-      covered_ = (span + 1) * span_bytes;
-    } else {
-      QUORATE_TRY(deps.hash());
-      covered_ = size_;
-    }
+Result<std::optional<std::string>> LfsRangeCheck::ReadPiece(std::uint64_t number,
+                                                            const Read& read) {
+  std::optional<std::string> piece = QUORATE_TRY(read(number * kLfsPieceBytes));
+  if (size_ <= kLfsPieceBytes) {
+    return Sha256(*piece) == id_ ? std::move(piece) : std::nullopt;
   }
-  return Ok();
+  const std::string checksum = ChecksumBlocks(*piece, kLfsPieceBytes);
+  const std::uint64_t count = (size_ + kLfsPieceBytes - 1) / kLfsPieceBytes;
+  const std::uint64_t per_span = CountPiecesPerSpan(count);
+  if (const std::uint64_t span = number / per_span; span != span_) {
+    std::string pieces;
+    for (std::uint64_t i = span * per_span; i < std::min((span + 1) * per_span, count); ++i) {
+      pieces += i == number ? checksum
+                            : ChecksumBlocks(QUORATE_TRY(read(i * kLfsPieceBytes)), kLfsPieceBytes);
+    }
+    if (!HasChecksum(checksums_, span, ChecksumSpan(id_, pieces))) {
+      return std::optional<std::string>();
+    }
+    span_ = span;
+    pieces_ = std::move(pieces);
+  }
+  return HasChecksum(pieces_, number % per_span, checksum) ? std::move(piece) : std::nullopt;
 }
 
 }  // namespace quorate::objects

@@ -1,4 +1,4 @@
-// Checks a part of an LFS file, which its id alone cannot do without reading all of it.
+// Checks each piece of an LFS file, which its id alone cannot do without reading all of it.
 //
 // An extended attribute of the file has a checksum for each span, so it follows hard links. It is only a shortcut: if it
 // is missing or disagrees, the file is hashed, and that writes it again. See docs/formats/objects.md. Calls block.
@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,24 +25,25 @@ std::string ChecksumLfsSpans(const Sha256Digest& id, std::string_view pieces);
 std::string ReadLfsChecksums(const std::string& path);
 void WriteLfsChecksums(const std::string& path, const std::string& checksums);
 
-// LfsRangeCheck follows one reader forwards through a file.
+// LfsRangeCheck returns the pieces of one file to one reader.
 class LfsRangeCheck {
  public:
-  struct Deps {
-    std::function<Result<std::string>(std::uint64_t offset, std::size_t size_max)> read;
-    std::function<Status()> hash;  // LfsStore::Check().
-  };
+  // Returns the piece that begins at `offset`.
+  using Read = std::function<Result<std::string>(std::uint64_t offset)>;
+
   LfsRangeCheck(const Sha256Digest& id, std::uint64_t size, std::string checksums)
       : id_(id), size_(size), checksums_(std::move(checksums)) {}
 
-  // Reads the spans that overlap these bytes, unless an earlier call has. Fails with kCorruption if the file is damaged.
-  Status Cover(std::uint64_t begin, std::uint64_t end, const Deps& deps);
+  // Returns the piece with this number, or nullopt if the checksums do not confirm it. The first call for a span reads
+  // all of it.
+  Result<std::optional<std::string>> ReadPiece(std::uint64_t number, const Read& read);
 
  private:
   Sha256Digest id_;
   std::uint64_t size_;
   std::string checksums_;
-  std::uint64_t covered_ = 0;
+  std::optional<std::uint64_t> span_;  // The last span that agreed.
+  std::string pieces_;                 // The checksums of its pieces.
 };
 
 }  // namespace quorate::objects

@@ -26,20 +26,16 @@ class LfsRangeCheckTest : public ::testing::Test {
     }
     checksums_ = ChecksumLfsSpans(id, checksums + ChecksumBlocks(std::string(5, '\0'), kPiece));
   }
-  Status Cover(LfsRangeCheck& check, std::uint64_t begin, std::uint64_t end) {
-    const auto read = [this](std::uint64_t offset, std::size_t size_max) -> Result<std::string> {
+  bool Confirms(LfsRangeCheck& check, std::uint64_t number) {
+    const auto read = [this](std::uint64_t offset) -> Result<std::string> {
       ++reads_;
-      std::string bytes(std::min<std::uint64_t>(size_max, size_ - offset), '\0');
+      std::string bytes(std::min(kPiece, size_ - offset), '\0');
       if (damaged_ >= offset && damaged_ - offset < bytes.size()) {
         bytes[damaged_ - offset] = 'x';
       }
       return bytes;
     };
-    const auto hash = [this] {
-      ++hashes_;
-      return damaged_ < size_ ? Status(Error(Code::kCorruption, "other bytes")) : Ok();
-    };
-    return check.Cover(begin, end, {.read = read, .hash = hash});
+    return check.ReadPiece(number, read)->has_value();
   }
   LfsRangeCheck Open() const { return {Sha256("a"), size_, checksums_}; }
 
@@ -47,40 +43,49 @@ class LfsRangeCheckTest : public ::testing::Test {
   std::uint64_t size_ = 0;
   std::uint64_t damaged_ = UINT64_MAX;
   int reads_ = 0;
-  int hashes_ = 0;
 };
 
-TEST_F(LfsRangeCheckTest, ReadsEachSpanOfTheRangeOnce) {
+TEST_F(LfsRangeCheckTest, ReadsEachPieceOnce) {
   Note(10);
   LfsRangeCheck check = Open();
-  EXPECT_TRUE(Cover(check, 9 * kPiece - 1, 9 * kPiece + 1));
-  EXPECT_TRUE(Cover(check, 9 * kPiece + 1, size_));
-  EXPECT_EQ(reads_, 3);
-  EXPECT_EQ(hashes_, 0);
+  EXPECT_TRUE(Confirms(check, 9));
+  EXPECT_TRUE(Confirms(check, 10));
+  EXPECT_EQ(reads_, 2);
 }
 
 TEST_F(LfsRangeCheckTest, FindsDamageInALargeFile) {
   Note(4000);
   damaged_ = size_ - 1;
   LfsRangeCheck check = Open();
-  EXPECT_TRUE(Cover(check, 77 * kPiece, 77 * kPiece + 1));
-  EXPECT_EQ(reads_, 5);
-  EXPECT_EQ(Cover(check, size_ - 1, size_).error().code(), Code::kCorruption);
+  EXPECT_TRUE(Confirms(check, 77));
+  EXPECT_TRUE(Confirms(check, 78));
+  EXPECT_EQ(reads_, 6);
+  EXPECT_FALSE(Confirms(check, 4000));
 }
 
-TEST_F(LfsRangeCheckTest, HashesOnceIfTheChecksumsAreOfAnotherFile) {
+TEST_F(LfsRangeCheckTest, FindsDamageThatComesAfterTheCheckOfItsSpan) {
+  Note(4000);
+  LfsRangeCheck check = Open();
+  EXPECT_TRUE(Confirms(check, 77));
+  damaged_ = 78 * kPiece;
+  EXPECT_FALSE(Confirms(check, 78));
+}
+
+TEST_F(LfsRangeCheckTest, ConfirmsNothingWithoutTheChecksumsOfThisFile) {
   Note(3, Sha256("b"));
-  LfsRangeCheck check = Open();
-  EXPECT_TRUE(Cover(check, 1, 2));
-  EXPECT_TRUE(Cover(check, 2, size_));
-  EXPECT_EQ(hashes_, 1);
+  LfsRangeCheck foreign = Open();
+  EXPECT_FALSE(Confirms(foreign, 1));
+  checksums_.clear();
+  LfsRangeCheck bare = Open();
+  EXPECT_FALSE(Confirms(bare, 1));
 }
 
-TEST_F(LfsRangeCheckTest, HashesAFileWithoutChecksums) {
-  size_ = 3 * kPiece;
-  damaged_ = 0;
-  LfsRangeCheck check = Open();
-  EXPECT_EQ(Cover(check, kPiece, size_).error().code(), Code::kCorruption);
+TEST_F(LfsRangeCheckTest, ChecksASmallFileByItsId) {
+  size_ = 100;
+  LfsRangeCheck check(Sha256(std::string(100, '\0')), size_, "");
+  EXPECT_TRUE(Confirms(check, 0));
+  damaged_ = 99;
+  EXPECT_FALSE(Confirms(check, 0));
 }
 
 }  // namespace

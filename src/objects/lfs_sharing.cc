@@ -93,7 +93,7 @@ Result<bool> LfsStore::RepairFrom(const std::vector<std::string>& relatives, con
 // A shortage is an error, because it says nothing about the file.
 Result<bool> LfsStore::IsIntactAt(const std::string& path, const Sha256Digest& id,
                                   const std::stop_token& cancelled) const {
-  const Status checked = CheckAt(path, id, [&](std::size_t) { return UnlessCancelled(cancelled); });
+  const auto checked = CheckAt(path, id, [&](std::size_t) { return UnlessCancelled(cancelled); });
   if (env::IsShortage(checked)) {
     return checked.error();
   }

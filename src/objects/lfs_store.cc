@@ -55,11 +55,17 @@ Result<std::string> LfsStore::Read(const Sha256Digest& id, std::uint64_t offset,
 
 Status LfsStore::Check(const Sha256Digest& id,
                        const std::function<Status(std::size_t)>& on_bytes) const {
+  QUORATE_TRY(Checksum(id, on_bytes));
+  return Ok();
+}
+
+Result<std::string> LfsStore::Checksum(const Sha256Digest& id,
+                                       const std::function<Status(std::size_t)>& on_bytes) const {
   return CheckAt(PathOf(id), id, on_bytes);
 }
 
-Status LfsStore::CheckAt(const std::string& path, const Sha256Digest& id,
-                         const std::function<Status(std::size_t)>& on_bytes) const {
+Result<std::string> LfsStore::CheckAt(const std::string& path, const Sha256Digest& id,
+                                      const std::function<Status(std::size_t)>& on_bytes) const {
   Sha256Hasher hasher;
   BlockChecksums checksums(kLfsPieceBytes);
   for (std::uint64_t at = 0;;) {
@@ -81,8 +87,9 @@ Status LfsStore::CheckAt(const std::string& path, const Sha256Digest& id,
     }
   }
   QUORATE_TRY(hasher.Finish() == id ? Ok() : Status(LfsDamage(id, "has other bytes")));
-  WriteLfsChecksums(path, ChecksumLfsSpans(id, std::move(checksums).Finish()));
-  return Ok();
+  std::string spans = ChecksumLfsSpans(id, std::move(checksums).Finish());
+  WriteLfsChecksums(path, spans);
+  return spans;
 }
 
 // If the mark cannot be written, the next check tries again.

@@ -94,6 +94,9 @@ class LfsStore {
   // Hashes the file, and fails with kCorruption if it is missing or damaged. `on_bytes` gets the size of each piece,
   // and an error from it ends the check.
   Status Check(const Sha256Digest& id, const std::function<Status(std::size_t)>& on_bytes) const;
+  // Works like Check(), and returns the checksums for an LfsRangeCheck.
+  Result<std::string> Checksum(const Sha256Digest& id,
+                               const std::function<Status(std::size_t)>& on_bytes) const;
   // Marks a file as lost: no other replica is known to have it intact, so clients are asked to upload it. An upload
   // replaces the bytes and leaves the mark, because one copy is not enough. Copy() and ForgetLoss() remove the mark.
   void NoteLost(const Sha256Digest& id);
@@ -182,8 +185,8 @@ class LfsStore {
   std::string MarkOfLoss(const Sha256Digest& id) const { return PathOf(id) + ".lost"; }
   Result<std::unique_ptr<Part>> NewPart(const Sha256Digest& id);
   Status Place(Part& part, const Sha256Digest& id);
-  Status CheckAt(const std::string& path, const Sha256Digest& id,
-                 const std::function<Status(std::size_t)>& on_bytes) const;
+  Result<std::string> CheckAt(const std::string& path, const Sha256Digest& id,
+                              const std::function<Status(std::size_t)>& on_bytes) const;
   Result<bool> IsIntactAt(const std::string& path, const Sha256Digest& id,
                           const std::stop_token& cancelled) const;
   Result<bool> ReplaceByLink(const Sha256Digest& id, const std::vector<std::string>& relatives,

@@ -9,6 +9,7 @@
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_cache.h"
 #include "service/fetch/view_cache.h"
+#include "service/lfs/file_hashes.h"
 #include "service/lfs/upload_space.h"
 #include "service/service_metrics.h"
 #include "service/services.h"
@@ -28,6 +29,7 @@ struct ServiceLayer::Parts {
   RefCache refs{options.ref_cache_bytes_max, metrics.ref_cache_hits, metrics.ref_cache_misses};
   const std::shared_ptr<Admission> admission = std::make_shared<Admission>(options, deps);
   UploadSpace lfs_space{[this] { return deps.node.repositories().SpareBytes(); }};
+  FileHashes lfs_hashes{deps.lfs_hashes};
   query::Caches query_caches;
   CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
@@ -77,6 +79,7 @@ Result<std::unique_ptr<ServiceLayer>> ServiceLayer::Open(ServiceOptions options,
                                    .packs = *parts->packs,
                                    .admission = *parts->admission,
                                    .lfs_space = parts->lfs_space,
+                                   .lfs_hashes = parts->lfs_hashes,
                                    .query_caches = parts->query_caches,
                                    .commit_queues = parts->commit_queues,
                                    .stopping = parts->stopping});

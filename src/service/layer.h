@@ -87,6 +87,7 @@ struct ServiceDeps {
   oidc::Issuers* issuers = nullptr;   // Null: identity tokens of other systems do not count.
   env::StrandPool& queries = git;     // Its tasks wait for the disk, but for no process or node.
   env::StrandPool& lfs_bytes = git;   // Hashes, writes and reads LFS files.
+  env::StrandPool& lfs_hashes = git;  // Hashes whole LFS files for downloads.
   env::StrandPool& lfs_waits = commands;  // For transfers of LFS files that wait for other nodes.
   oidc::Provider* provider = nullptr;     // Null: people sign in with tokens only.
   offload::LfsBucket* lfs_bucket = nullptr;  // Null: no LFS file is in a bucket.

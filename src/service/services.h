@@ -17,6 +17,7 @@ namespace quorate::service {
 
 class Admission;
 class CommitQueues;
+class FileHashes;
 class PackCache;
 class RefCache;
 class UploadSpace;
@@ -34,6 +35,7 @@ struct Services {
   PackCache& packs;
   Admission& admission;
   UploadSpace& lfs_space;
+  FileHashes& lfs_hashes;
   query::Caches& query_caches;
   CommitQueues& commit_queues;
   const std::atomic<bool>& stopping;

@@ -116,12 +116,12 @@ test_expect_success 'a part of a large file with known damage' '
   git -C huge push --quiet "$url/huge.git" main && eventually file_of a huge .pack && get "huge.git/file?path=file" && cmp got huge/file &&
   rot a huge && test_must_fail get "huge.git/file?path=file" && is_reported huge && test_must_fail get "huge.git/file?path=file&bytes=4000000"'
 
-test_expect_success 'no part of a damaged LFS file is sent again, nor by a fork' '
+test_expect_success 'no part of a damaged LFS file is sent, nor by a fork' '
   head -c 3000000 /dev/urandom >film && git -C w push --quiet "$url/film.git" main && same "$(lfs_put "$url/film.git" film)" 200 &&
   printf "version https://git-lfs.github.com/spec/v1\noid sha256:%s\nsize 3000000\n" "$(lfs_id film)" >pointer &&
   git init --quiet pointing && mv pointer pointing/film &&
   git -C pointing add film && test_commit pointing small && git -C pointing push --quiet "$url/film.git" main:pointing && q repo fork film film2 &&
-  damage "$(find "$work/data-a/partitions/$(partition_of film)/lfs" -name "$(lfs_id film)")" && test_must_fail lfs_get "$url/film.git" film &&
+  damage "$(find "$work/data-a/partitions/$(partition_of film)/lfs" -name "$(lfs_id film)")" && same "$(lfs_get "$url/film.git" film)" 503 &&
   for name in film2 film; do same "$(lfs_get "$url/$name.git" film --range 0-1999999)" 503 || return 1; done &&
   same "$(lfs_put "$url/film.git" film)" 200 && same "$(lfs_get "$url/film2.git" film)" 200 && cmp got film'
 

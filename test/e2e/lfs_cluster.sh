@@ -48,15 +48,18 @@ test_expect_success 'a replica gets a file that it has lost from another one' '
   node=${voters[1]} && eventually stored $node w/8.bin && rm "$(stored $node w/8.bin)" &&
   same "$(lfs_get "$(at $node)" w/8.bin)" 200 && cmp got w/8.bin'
 
-test_expect_success 'damaged bytes never make a complete answer, and the download mends them' '
+test_expect_success 'a download mends damaged bytes on its way' '
   node=${voters[1]} && eventually stored $node w/large.bin && damage "$(stored $node w/7.bin)" && damage "$(stored $node w/large.bin)" &&
   same "$(lfs_get "$(at $node)" w/7.bin)" 200 && cmp got w/7.bin &&
-  test_must_fail lfs_get "$(at $node)" w/large.bin && same "$(lfs_get "$(at $node)" w/large.bin)" 200 && cmp got w/large.bin'
+  same "$(lfs_get "$(at $node)" w/large.bin)" 200 && cmp got w/large.bin'
 
 test_expect_success 'a range has no damaged byte, also if the file has lost its checksums' '
   node=${voters[1]} && has_checksums() { python3 -c "import os, sys; sys.exit(not os.listxattr(sys.argv[1]))" "$(stored $node w/large.bin)"; } &&
-  has_checksums && cp "$(stored $node w/large.bin)" bare && mv bare "$(stored $node w/large.bin)" && ! has_checksums &&
-  same "$(lfs_get "$(at $node)" w/large.bin --range 5-5)" 206 && has_checksums &&
+  lacks_attributes() { ! python3 -c "import os; os.setxattr(\"got\", \"user.probe\", bytes(1))"; } &&
+  strip() { cp "$(stored $node w/large.bin)" bare && mv bare "$(stored $node w/large.bin)"; } &&
+  { has_checksums || lacks_attributes; } && strip && ! has_checksums &&
+  same "$(lfs_get "$(at $node)" w/large.bin --range 5-5)" 206 && { has_checksums || lacks_attributes; } &&
+  strip && damage "$(stored $node w/large.bin)" && same "$(lfs_get "$(at $node)" w/large.bin --range 0-)" 206 && cmp got w/large.bin &&
   for file in w/7.bin w/large.bin; do
     damage "$(stored $node $file)" && same "$(lfs_get "$(at $node)" $file --range 1-)" 206 && tail -c +2 $file | cmp - got &&
     cmp "$(stored $node $file)" $file || return 1

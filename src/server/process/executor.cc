@@ -27,11 +27,12 @@ Executor::Executor(int processors, env::Metrics& metrics) {
       {Tasks::kWatch, {"watch", cluster::kWatchThreads}},  // works while a disk hangs
       {Tasks::kGit, {"git", p + 14}},                      // mostly waits for children and disks
       {Tasks::kCache, {"cache", 4}},                       // the pack cache, whose disk may be slow
-      {Tasks::kCommands, {"commands", 24}},       // commands of the API; wait for other nodes
-      {Tasks::kStatus, {"status", 16}},           // metrics, and commands that need no majority
-      {Tasks::kQueries, {"queries", 2 * p + 2}},  // fibers
-      {Tasks::kLfsBytes, {"lfs-bytes", p + 2}},   // hashes, writes and reads LFS files
-      {Tasks::kLfsWaits, {"lfs-waits", 16}},      // what LFS needs of other nodes
+      {Tasks::kCommands, {"commands", 24}},        // commands of the API; wait for other nodes
+      {Tasks::kStatus, {"status", 16}},            // metrics, and commands that need no majority
+      {Tasks::kQueries, {"queries", 2 * p + 2}},   // fibers
+      {Tasks::kLfsBytes, {"lfs-bytes", p + 2}},    // hashes, writes and reads LFS files
+      {Tasks::kLfsHashes, {"lfs-hashes", p + 2}},  // whole files, which may take minutes
+      {Tasks::kLfsWaits, {"lfs-waits", 16}},       // what LFS needs of other nodes
       {Tasks::kLfsJobs, {"lfs-jobs", offload::LfsBucket::kThreads}},
       {Tasks::kLfsFetches, {"lfs-fetches", offload::BlockFetcher::kThreads}},
       {Tasks::kScripts, {"scripts", 16}},  // pushes that scripts check

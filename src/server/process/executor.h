@@ -27,6 +27,7 @@ enum class Tasks : std::uint8_t {
   kStatus,
   kQueries,
   kLfsBytes,
+  kLfsHashes,
   kLfsWaits,
   kLfsJobs,
   kLfsFetches,

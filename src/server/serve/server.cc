@@ -338,6 +338,7 @@ Status Server::StartServices() {
                                                      .issuers = issuers_ ? &*issuers_ : nullptr,
                                                      .queries = executor_[Tasks::kQueries],
                                                      .lfs_bytes = executor_[Tasks::kLfsBytes],
+                                                     .lfs_hashes = executor_[Tasks::kLfsHashes],
                                                      .lfs_waits = executor_[Tasks::kLfsWaits],
                                                      .provider = provider_ ? &*provider_ : nullptr,
                                                      .lfs_bucket = lfs_bucket_.get()}));

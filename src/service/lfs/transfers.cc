@@ -5,7 +5,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -23,6 +22,7 @@
 #include "objects/object_store.h"
 #include "offload/lfs_bucket.h"
 #include "service/authorize.h"
+#include "service/lfs/file_hashes.h"
 #include "service/lfs/upload_space.h"
 #include "service/quota_guard.h"
 #include "service/read_repository.h"
@@ -41,26 +41,6 @@ void CountLfsBytes(const Services& services, const std::string& operation, std::
       .GetCounter("quorate_lfs_bytes_total", "Bytes of LFS files that clients sent or got.",
                   {{"operation", operation}})
       .Add(static_cast<double>(bytes));
-}
-
-// Blocks.
-Status HashLfsFile(cluster::Repository& repository, const Sha256Digest& id) {
-  return repository.objects().lfs().Check(id, [closing = repository.closing()](std::size_t) {
-    return closing.stop_requested() ? Status(Error(Code::kCancelled, "the replica closes")) : Ok();
-  });
-}
-
-// Hashes the file if a reader has found it damaged, here or in a fork that links it. Blocks.
-bool IsDamaged(cluster::Repository& repository, const Sha256Digest& id) {
-  const std::string path = repository.objects().lfs().PathOf(id);
-  if (!objects::IsLfsFileDoubted(path)) {
-    return false;
-  }
-  if (!HashLfsFile(repository, id)) {
-    return true;
-  }
-  objects::TrustLfsFile(path);
-  return false;
 }
 
 // Blocks.
@@ -326,11 +306,16 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
     co_return std::move(permit).error();
   }
   LfsDownload download(services, repository, id, size, *std::move(permit));
-  const bool is_here = co_await net::OnPool(services.deps.lfs_bytes, [&] {
+  bool is_doubted = false;
+  bool is_here = co_await net::OnPool(services.deps.lfs_bytes, [&] {
     download.Locate();
-    return download.in_bucket_ ||
-           (HasLfsBytes(services, repository, id, size) && !IsDamaged(repository, id));
+    is_doubted = !download.in_bucket_ && objects::IsLfsFileDoubted(download.path());
+    return download.in_bucket_ || HasLfsBytes(services, repository, id, size);
   });
+  if (is_here && is_doubted) {
+    const Status hashed = co_await download.Hash();
+    is_here = hashed.has_value();
+  }
   if (!is_here) {
     const Status repaired = co_await download.Repair();
     if (!repaired) {
@@ -344,7 +329,7 @@ Awaitable<Result<std::string>> LfsDownload::Read(std::uint64_t offset, std::uint
   Result<std::string> piece = co_await ReadOnce(offset, end);
   if (!piece && piece.error().code() == Code::kCorruption) {
     const Status repaired = co_await Repair();
-    if (repaired && (offset == 0 || hasher_ == nullptr)) {  // The client has no damaged bytes.
+    if (repaired && (offset == 0 || !missed_damage_)) {
       held_.reset();
       range_check_.reset();
       piece = co_await ReadOnce(offset, end);
@@ -357,13 +342,25 @@ Awaitable<Result<std::string>> LfsDownload::ReadOnce(std::uint64_t offset, std::
   if (offset == 0 && end == size_) {
     hasher_ = std::make_unique<Sha256Hasher>();
   }
+  const auto read_here = [&] { return ReadHere(offset, end); };
   Result<std::optional<std::string>> here =
-      co_await net::OnPool(services_.deps.lfs_bytes, [&] { return ReadHere(offset, end); });
+      co_await net::OnPool(services_.deps.lfs_bytes, read_here);
+  if (here && !*here && !in_bucket_) {
+    // Only the id decides between damaged bytes and missing or damaged checksums.
+    const Status hashed = co_await Hash();
+    if (!hashed) {
+      co_return hashed.error();
+    }
+    here = co_await net::OnPool(services_.deps.lfs_bytes, read_here);
+  }
   if (!here) {
     co_return std::move(here).error();
   }
   if (*here) {
     co_return **std::move(here);
+  }
+  if (!in_bucket_) {
+    co_return Damage();
   }
   const auto fetch = [&](auto done) {
     services_.deps.lfs_bucket->Fetch(repository_.partition(), in_bucket_.value(), offset,
@@ -378,6 +375,19 @@ Awaitable<Result<std::string>> LfsDownload::ReadOnce(std::uint64_t offset, std::
   co_return co_await net::OnPool(services_.deps.lfs_bytes, [&] {
     return Check((*block)->substr(offset % offload::kBlockBytes, end - offset), offset);
   });
+}
+
+Awaitable<Status> LfsDownload::Hash() {
+  const auto start = [this](auto done) {
+    services_.lfs_hashes.Hash(repository_.objects().lfs(), id_, repository_.closing(),
+                              std::move(done));
+  };
+  Result<std::string> checksums = co_await net::AwaitCallback<Result<std::string>>(start);
+  if (!checksums) {
+    co_return checksums.error();
+  }
+  range_check_.emplace(id_, size_, *std::move(checksums));
+  co_return Ok();
 }
 
 // A file that has moved to the bucket needs no repair here.
@@ -398,54 +408,51 @@ void LfsDownload::Locate() {
 }
 
 // Blocks. A mapping keeps the file if the replica moves away. Only then is it read, so a purge still ends the download.
-Result<std::string> LfsDownload::ReadPiece(std::uint64_t offset, std::size_t size_max) {
-  const objects::LfsStore& store = repository_.objects().lfs();
-  if (held_ == nullptr && offset + size_max < size_) {
-    if (auto mapped = env::MappedFile::Open(store.PathOf(id_));
-        mapped && (*mapped)->bytes().size() == size_) {
+Result<std::string> LfsDownload::ReadPiece(std::uint64_t offset) {
+  if (held_ == nullptr && offset + kLfsPieceBytes < size_) {
+    if (auto mapped = env::MappedFile::Open(path()); mapped && (*mapped)->bytes().size() == size_) {
       held_ = *std::move(mapped);
     }
   }
-  Result<std::string> piece = store.Read(id_, offset, size_max);
+  Result<std::string> piece = repository_.objects().lfs().Read(id_, offset, kLfsPieceBytes);
   if (piece || held_ == nullptr || !repository_.closing().stop_requested()) {
     return piece;
   }
-  std::string kept(held_->bytes().substr(offset, size_max));
+  std::string kept(held_->bytes().substr(offset, kLfsPieceBytes));
   return held_->failed() ? piece : std::move(kept);
 }
 
-// Blocks. The hash covers a download of the whole file.
-Status LfsDownload::CheckRange(std::uint64_t begin, std::uint64_t end) {
-  if (hasher_ != nullptr) {
-    return Ok();
-  }
+// Blocks. Returns nullopt if the checksums do not confirm the bytes.
+Result<std::optional<std::string>> LfsDownload::ReadFromDisk(std::uint64_t offset,
+                                                             std::size_t size_max) {
   if (!range_check_) {
-    range_check_.emplace(id_, size_,
-                         objects::ReadLfsChecksums(repository_.objects().lfs().PathOf(id_)));
+    range_check_.emplace(id_, size_, services_.lfs_hashes.FindChecksums(path()));
   }
-  return range_check_->Cover(begin, end,
-                             {.read = std::bind_front(&LfsDownload::ReadPiece, this),
-                              .hash = [this] { return HashLfsFile(repository_, id_); }});
+  std::optional<std::string> piece = QUORATE_TRY(range_check_->ReadPiece(
+      offset / kLfsPieceBytes, [this](std::uint64_t at) { return ReadPiece(at); }));
+  if (!piece) {
+    return piece;
+  }
+  if (size_ <= kLfsPieceBytes) {
+    hasher_.reset();  // The check has hashed the whole file.
+  }
+  return std::optional(
+      QUORATE_TRY(Check((*std::move(piece)).substr(offset % kLfsPieceBytes, size_max), offset)));
 }
 
-// Blocks. Returns nullopt if the piece must come from the bucket.
+// Blocks. Returns nullopt if the piece must come from the bucket, or the file on the disk must be hashed.
 Result<std::optional<std::string>> LfsDownload::ReadHere(std::uint64_t offset, std::uint64_t end) {
   const std::size_t size_max = std::min<std::uint64_t>(end - offset, kLfsPieceBytes);
   if (in_bucket_) {
     Locate();  // A purge ends the download.
   }
   if (!in_bucket_) {
-    // The check comes first, because a repair may replace the file in between.
-    const Status intact = CheckRange(offset, offset + size_max);
-    Result<std::string> piece = ReadPiece(offset, size_max);
-    if (piece && !intact) {
-      piece = intact.error();
-    }
-    if (!piece) {
+    Result<std::optional<std::string>> piece = ReadFromDisk(offset, size_max);
+    if (!piece && !missed_damage_) {
       Locate();
     }
     if (!in_bucket_) {
-      return std::optional(QUORATE_TRY(Check(QUORATE_TRY(std::move(piece)), offset)));
+      return piece;
     }
     held_.reset();
   }
@@ -464,11 +471,20 @@ Result<std::string> LfsDownload::Check(std::string piece, std::uint64_t offset) 
     if (in_bucket_) {
       services_.deps.lfs_bucket->NoteWrongBytes(*in_bucket_);
     }
-    return Error(Code::kCorruption, fmt::format("LFS file {} is damaged {}", id_.ToHex(),
-                                                in_bucket_ ? "in the bucket" : "on this node"));
+    missed_damage_ = true;
+    return Damage();
   }
   CountLfsBytes(services_, "download", piece.size());
   return piece;
+}
+
+Error LfsDownload::Damage() const {
+  return {Code::kCorruption, fmt::format("LFS file {} is damaged {}", id_.ToHex(),
+                                         in_bucket_ ? "in the bucket" : "on this node")};
+}
+
+std::string LfsDownload::path() const {
+  return repository_.objects().lfs().PathOf(id_);
 }
 
 }  // namespace quorate::service

@@ -83,9 +83,9 @@ class LfsDownload {
 
   // Returns at least one byte from `offset` on, and none from `end` on. REQUIRES: offset < end <= size.
   //
-  // Each call must continue the last one. A part of the file is checked before it is returned, and the whole file by its
-  // id. A damaged file is repaired, but kCorruption takes the place of the last piece of a whole file, unless that is
-  // also the first. kUnavailable: the bucket is away.
+  // Each call must continue the last one. Each piece is checked before it is returned, and a damaged file is repaired on
+  // the way. kCorruption takes the place of the last piece if a whole file does not match its id after all.
+  // kUnavailable: the bucket is away.
   Awaitable<Result<std::string>> Read(std::uint64_t offset, std::uint64_t end);
 
  private:
@@ -97,13 +97,16 @@ class LfsDownload {
         size_(size),
         permit_(std::move(permit)) {}
 
+  Awaitable<Status> Hash();
   Awaitable<Status> Repair();
   Awaitable<Result<std::string>> ReadOnce(std::uint64_t offset, std::uint64_t end);
   void Locate();
-  Result<std::string> ReadPiece(std::uint64_t offset, std::size_t size_max);
-  Status CheckRange(std::uint64_t begin, std::uint64_t end);
+  Result<std::string> ReadPiece(std::uint64_t offset);
+  Result<std::optional<std::string>> ReadFromDisk(std::uint64_t offset, std::size_t size_max);
   Result<std::optional<std::string>> ReadHere(std::uint64_t offset, std::uint64_t end);
   Result<std::string> Check(std::string piece, std::uint64_t offset);
+  Error Damage() const;
+  std::string path() const;
 
   const Services& services_;
   cluster::Repository& repository_;
@@ -114,6 +117,7 @@ class LfsDownload {
   Admission::Grant permit_;
   std::unique_ptr<Sha256Hasher> hasher_;  // Null: the client gets only a part.
   std::optional<objects::LfsRangeCheck> range_check_;
+  bool missed_damage_ = false;  // The checksums have let wrong bytes pass.
 };
 
 }  // namespace quorate::service

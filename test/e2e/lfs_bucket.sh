@@ -41,10 +41,12 @@ test_expect_success 'a target that overlaps with the archive is refused' '
   { cat "$work/plain.toml" && table "$work/archive/lfs"; } >wrong.toml &&
   test_must_fail "$QUORATE" serve --data "$work/unused" --config wrong.toml 2>said && grep "overlaps with backup.target" said'
 
+# Files may move while a node is down, so one of the running nodes is without the bucket at every step.
 test_expect_success 'nothing moves while a node has a folder of its own' '
-  restart 1 bucket && restart 2 bucket && eventually at 1 cluster transfer-leader 1 1 && eventually test -s "$bucket/quorate-lfs" &&
+  restart 1 bucket && eventually at 1 cluster transfer-leader 1 1 && eventually test -s "$bucket/quorate-lfs" &&
   mkdir own && { cat "$work/plain.toml" && table "$PWD/own"; } >"$work/own.toml" && restart 3 own &&
-  eventually reports lfs_bucket_unusable && at 1 lfs bucket status | grep "node 3 .*not shared" && counts files_in_bucket 0'
+  names_node_3() { at 1 lfs bucket status | grep "node 3 .*not shared"; } && eventually names_node_3 &&
+  restart 2 bucket && eventually reports lfs_bucket_unusable && eventually names_node_3 && counts files_in_bucket 0'
 
 test_expect_success 'existing and new files move, and every node serves them' '
   restart 3 bucket && lfs_commit w new.bin 200000 && lfs_push w "$(art 2)" && eventually counts files_in_bucket 4 && eventually has_moved &&

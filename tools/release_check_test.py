@@ -46,7 +46,7 @@ class ReleaseCheckTest(unittest.TestCase):
         self.assertRegex(self.calls()[-1], "^tools/fuzz .* new_fuzz$")
         self.assertRegex(self.check(1, "--status"), r"asan-2 +FAILED \(exit status 3\)")
         self.assertRegex(self.check(0, ""), "asan-2 +passed.*earlier failures: 1")
-        self.assertEqual(self.calls(), ["tools/sanitize asan --shard 2/4"])
+        self.assertEqual(self.calls(), ["tools/sanitize asan --shard 2/8"])
 
     def test_a_part_waits_for_its_builds(self) -> None:
         self.check(1, "tsan-1", "*build tsan all", "false")

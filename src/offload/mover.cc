@@ -140,9 +140,11 @@ void Mover::FollowCluster() {
   queue_->RequestPass();
 }
 
-// A recall continues with each skipped file that has no mark of damage. A repair may be so quick that the mark is never
-// seen here, and the pause leaves time to set it.
+// A recall continues with each skipped file that is neither a suspect nor marked as damaged. A repair may be so quick
+// that the mark is never seen here.
 void Mover::FollowRepairs() {
+  // The suspects come first, because each gets its mark before it leaves that list.
+  std::set<Sha256Digest> waiting = repairs_.ListSuspects();
   const Result<txn::Snapshot> meta = place_.node.meta().LocalSnapshot();
   const auto damage = meta ? ReadDamage(*meta) : meta.error();
   damaged_ = damage ? damage->size() : damaged_;
@@ -151,12 +153,11 @@ void Mover::FollowRepairs() {
     return;
   }
   next_retry_ = now + 5s;
-  const auto marked = *damage | std::views::values | std::views::transform(&txn::LfsFile::id) |
-                      std::ranges::to<std::set>();
+  waiting.insert_range(*damage | std::views::values | std::views::transform(&txn::LfsFile::id));
   std::set<PartitionId> due;
   MutexLock lock(mutex_);
   for (auto one = skipped_.begin(); recalls_ && one != skipped_.end();) {
-    if (marked.contains(one->second)) {
+    if (waiting.contains(one->second)) {
       ++one;
     } else {
       due.insert(one->first);

@@ -87,6 +87,25 @@ TEST_F(MoverTest, PassesOverAFileThatIsDamagedOnTheDisk) {
   EXPECT_FALSE(world_.files.Exists(PathOf("damaged")));
 }
 
+TEST_F(MoverTest, ReadsADamagedCopyAgainOnlyAfterItsExamination) {
+  for (const std::string bytes : {"examined", "waiting"}) {
+    UploadAndMove(*art_, bytes);
+    std::filesystem::remove(PathOf(bytes));
+  }
+  ASSERT_TRUE(SetKey(kRecallKey, "1"));
+  ASSERT_TRUE(Eventually(
+      [&] { return parts_->mover.Run() && parts_->repairs.ListSuspects().size() == 2; }));
+  for (const std::string bytes : {"examined", "waiting"}) {
+    ASSERT_TRUE(world_.files.WriteFile(PathOf(bytes), bytes));
+  }
+  ASSERT_TRUE(parts_->repairs.Run());
+  parts_->repairs.Suspect(RecordOf(*art_, "waiting"));
+
+  EXPECT_TRUE(Eventually(
+      [&] { return parts_->mover.Run() && !RecordOf(*art_, "examined").is_in_bucket(); }));
+  EXPECT_TRUE(RecordOf(*art_, "waiting").is_in_bucket());
+}
+
 TEST_F(MoverTest, RefusesAPlaceThatIsNotItsOwnUntilItIsAdoptedEmpty) {
   ASSERT_TRUE(
       world_.files.WriteFile(options_.place.target + "/quorate-lfs", "quorate lfs 1 0123 -\n"));

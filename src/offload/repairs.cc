@@ -1,6 +1,7 @@
 #include "offload/repairs.h"
 
 #include <algorithm>
+#include <ranges>
 #include <string_view>
 #include <vector>
 
@@ -53,11 +54,24 @@ void Repairs::Add(const txn::LfsFile& file, Files& files) const {
   }
 }
 
+std::set<Sha256Digest> Repairs::ListSuspects() {
+  const MutexLock lock(mutex_);
+  return suspects_ | std::views::values | std::views::transform(&txn::LfsFile::id) |
+         std::ranges::to<std::set>();
+}
+
 Status Repairs::ExamineSuspects(const Files& marked) {
   MutexLock lock(mutex_);
-  Files suspects = std::exchange(suspects_, {});
+  const Files suspects = suspects_;
   const Files glances = std::exchange(glances_, {});
   lock.Unlock();
+  Status examined = ExamineAll(suspects, glances, marked);
+  lock.Lock();
+  std::erase_if(suspects_, [&suspects](const auto& one) { return suspects.contains(one.first); });
+  return examined;
+}
+
+Status Repairs::ExamineAll(Files suspects, const Files& glances, const Files& marked) {
   for (const auto& [name, file] : glances) {
     if (!QUORATE_TRY(place_.files.HasRightSize(file))) {
       suspects.emplace(name, file);

@@ -1,13 +1,14 @@
 // Repairs marks the copies that are missing or damaged, and writes them again. Every node offers what its cache has. The
 // leader of the meta partition also tries the archive, and notices a copy that an operator has put back.
 //
-// One thread at a time calls Run(). The rest is safe from any thread. Calls block, except for Suspect() and Glance().
+// One thread at a time calls Run(). The rest is safe from any thread. Calls block, except for Suspect(), Glance() and ListSuspects().
 #pragma once
 
 #include <chrono>
 #include <cstddef>
 #include <map>
 #include <optional>
+#include <set>
 #include <stop_token>
 #include <string>
 #include <utility>
@@ -40,6 +41,8 @@ class Repairs {
   void Suspect(const txn::LfsFile& file);
   // Works like Suspect(), but Run() first reads only the last byte. It is for a download that this node does not see.
   void Glance(const txn::LfsFile& file);
+  // Returns the ids of the suspects that Run() has yet to finish examining.
+  std::set<Sha256Digest> ListSuspects();
   // Repairs a copy that has a mark. Fails with kCorruption if neither the bucket nor the archive has the file intact.
   Status RepairFromArchive(const txn::LfsFile& file);
   // Examines the suspects, and makes the repairs that are due.
@@ -55,6 +58,7 @@ class Repairs {
 
   void Add(const txn::LfsFile& file, Files& files) const;
   Status ExamineSuspects(const Files& marked);
+  Status ExamineAll(Files suspects, const Files& glances, const Files& marked);
   Status Repair(const txn::LfsFile& file);
   Status RepairFromCache(const txn::LfsFile& file, PartitionId family);
 

@@ -29,12 +29,12 @@ struct ServiceLayer::Parts {
   RefCache refs{options.ref_cache_bytes_max, metrics.ref_cache_hits, metrics.ref_cache_misses};
   const std::shared_ptr<Admission> admission = std::make_shared<Admission>(options, deps);
   UploadSpace lfs_space{[this] { return deps.node.repositories().SpareBytes(); }};
-  FileHashes lfs_hashes{deps.lfs_hashes};
+  std::atomic<bool> stopping = false;
+  FileHashes lfs_hashes{deps.lfs_hashes, deps.lfs_waits, stopping};
   query::Caches query_caches;
   CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
   std::shared_ptr<PackCache> packs;
-  std::atomic<bool> stopping = false;
   std::optional<Services> services;
 };
 

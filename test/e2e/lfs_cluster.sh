@@ -53,6 +53,12 @@ test_expect_success 'a download mends damaged bytes on its way' '
   same "$(lfs_get "$(at $node)" w/7.bin)" 200 && cmp got w/7.bin &&
   same "$(lfs_get "$(at $node)" w/large.bin)" 200 && cmp got w/large.bin'
 
+test_expect_success 'concurrent downloads of a damaged file share its repair' '
+  node=${voters[1]} && count_repairs() { grep --count "LFS file mended.*$(lfs_id w/large.bin)" "$work/$node.log"; } &&
+  before=$(count_repairs) && damage "$(stored $node w/large.bin)" &&
+  curl --silent --fail --parallel --parallel-immediate --output "copy#1" "$(at $node)/info/lfs/objects/$(lfs_id w/large.bin)?[1-8]" &&
+  for n in {1..8}; do cmp copy$n w/large.bin && rm copy$n || return 1; done && same "$(count_repairs)" $((before + 1))'
+
 test_expect_success 'a range has no damaged byte, also if the file has lost its checksums' '
   node=${voters[1]} && has_checksums() { python3 -c "import os, sys; sys.exit(not os.listxattr(sys.argv[1]))" "$(stored $node w/large.bin)"; } &&
   lacks_attributes() { ! python3 -c "import os; os.setxattr(\"got\", \"user.probe\", bytes(1))"; } &&

@@ -265,8 +265,8 @@ void Server::StartWorkers() {
                    hooks::Scripts::Deps{
                        .files = files_, .children = children_, .pool = executor_[Tasks::kScripts]});
   OnStop("workers", [this] {
-    executor_.Stop({Tasks::kLfsWaits, Tasks::kLfsBytes, Tasks::kQueries, Tasks::kCommands,
-                    Tasks::kStatus, Tasks::kScripts, Tasks::kGit, Tasks::kCache});
+    executor_.Stop({Tasks::kLfsHashes, Tasks::kLfsWaits, Tasks::kLfsBytes, Tasks::kQueries,
+                    Tasks::kCommands, Tasks::kStatus, Tasks::kScripts, Tasks::kGit, Tasks::kCache});
   });
 }
 
@@ -483,6 +483,7 @@ void Server::StartMirrors() {
       layer_->services(), executor_[Tasks::kMirrors]);
   mirrors.Start();
   OnStop("mirrors", [this, &mirrors] {
+    layer_->BeginStop();  // A mirror may wait for the hash of a large LFS file.
     mirrors.Stop();
     executor_.Stop({Tasks::kMirrors});
   });

@@ -1,9 +1,12 @@
-// FileHashes provides the checksums against which downloads check an LFS file on this node's disk.
+// FileHashes provides the checksums against which downloads check an LFS file on this node's disk, and has a damaged file
+// repaired.
 //
-// Safe from any thread. A hash may take minutes, so it has threads of its own, and concurrent downloads of a file share it.
-// The limit of downloads bounds the waiters.
+// Safe from any thread. A hash may take minutes, so it has threads of its own. Concurrent downloads of a file share its hash
+// and its repair. The limit of downloads bounds the waiters.
 #pragma once
 
+#include <atomic>
+#include <functional>
 #include <map>
 #include <stop_token>
 #include <string>
@@ -21,19 +24,32 @@ namespace quorate::service {
 
 class FileHashes {
  public:
-  explicit FileHashes(env::StrandPool& pool) : pool_(pool) {}
+  enum class Reason { kNoChecksums, kDoubt };
+  struct Request {
+    const objects::LfsStore& store;  // It must live until the answer.
+    Sha256Digest id;
+    Reason reason;
+    std::stop_token closing;
+    std::function<Status()> repair;  // Blocks.
+  };
+
+  // The references outlive this object. `stopping` ends all hashes.
+  FileHashes(env::StrandPool& hashes, env::StrandPool& repairs, const std::atomic<bool>& stopping)
+      : hashes_(hashes), repairs_(repairs), stopping_(stopping) {}
 
   // Returns an empty string if the file has no checksums yet. Blocks.
   std::string FindChecksums(const std::string& path);
-  // Hashes the file, and passes new checksums to `done`, on any thread. `store` must live until then. Fails with
-  // kCorruption if the file is missing or damaged.
-  void Hash(const objects::LfsStore& store, const Sha256Digest& id, std::stop_token closing,
-            Callback<Result<std::string>> done);
+  // Hashes the file, repairs it if it is missing or damaged, and passes its checksums to `done`, on any thread. Fails like
+  // the repair, or with kUnavailable if the node stops or the replica closes.
+  void Verify(Request request, Callback<Result<std::string>> done);
 
  private:
-  void Finish(const std::string& path, const Result<std::string>& checksums);
+  Result<std::string> Hash(const Request& request, Reason reason);
+  void Finish(const Request& request, const Result<std::string>& checksums);
 
-  env::StrandPool& pool_;
+  env::StrandPool& hashes_;
+  env::StrandPool& repairs_;
+  const std::atomic<bool>& stopping_;
   // The checksums that the file system has not stored, by the path of the file.
   objects::LruMap<std::string, std::string> unstored_{4 << 20};
   Mutex mutex_;

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <filesystem>
 #include <stop_token>
 #include <string>
@@ -22,9 +23,17 @@ class FileHashesTest : public ::testing::Test {
     ASSERT_TRUE(files_.CreateDirectories(std::filesystem::path(path_).parent_path()));
     ASSERT_TRUE(files_.WriteFile(path_, bytes_));
   }
-  void Ask() {
-    hashes_.Hash(
-        store_, Sha256(bytes_), closing_.get_token(),
+  void Ask(FileHashes::Reason reason = FileHashes::Reason::kDoubt) {
+    const auto repair = [this] {
+      ++repairs_;
+      return has_source_ ? files_.WriteFile(path_, bytes_) : Error(Code::kCorruption, "lost");
+    };
+    hashes_.Verify(
+        {.store = store_,
+         .id = Sha256(bytes_),
+         .reason = reason,
+         .closing = closing_.get_token(),
+         .repair = repair},
         [this](Result<std::string> checksums) { answers_.push_back(std::move(checksums)); });
   }
 
@@ -34,7 +43,10 @@ class FileHashesTest : public ::testing::Test {
   env::ManualEnv env_;
   objects::LfsStore store_{folder_.path(), files_, env_, 0};
   const std::string path_ = store_.PathOf(Sha256(bytes_));
-  FileHashes hashes_{env_};
+  std::atomic<bool> stopping_ = false;
+  FileHashes hashes_{env_, env_, stopping_};
+  bool has_source_ = true;
+  int repairs_ = 0;
   std::stop_source closing_;
   std::vector<Result<std::string>> answers_;
 };
@@ -53,6 +65,7 @@ TEST_F(FileHashesTest, ConcurrentDownloadsShareOneHash) {
 }
 
 TEST_F(FileHashesTest, ADamagedFileGetsNoChecksumsUntilItIsRepaired) {
+  has_source_ = false;
   ASSERT_TRUE(files_.WriteAt(path_, 5, "y"));
   Ask();
   env_.RunUntilIdle();
@@ -65,11 +78,48 @@ TEST_F(FileHashesTest, ADamagedFileGetsNoChecksumsUntilItIsRepaired) {
   EXPECT_TRUE(answers_.at(1));
 }
 
+TEST_F(FileHashesTest, DownloadsBeforeAndDuringARepairShareIt) {
+  ASSERT_TRUE(files_.WriteAt(path_, 5, "y"));
+  Ask();
+  Ask();
+  EXPECT_TRUE(env_.RunOne());
+  Ask();
+  env_.RunUntilIdle();
+  EXPECT_EQ(answers_.at(2).value().size(), 12U);
+
+  Ask();  // This one has read the damaged file, but comes after the repair.
+  env_.RunUntilIdle();
+  EXPECT_TRUE(answers_.at(3));
+  EXPECT_EQ(repairs_, 1);
+}
+
+TEST_F(FileHashesTest, OnlyADoubtHashesAFileThatGotItsChecksumsMeanwhile) {
+  Ask();
+  env_.RunUntilIdle();
+  ASSERT_TRUE(files_.WriteAt(path_, 5, "y"));  // A hash would notice that.
+
+  Ask(FileHashes::Reason::kNoChecksums);
+  env_.RunUntilIdle();
+  EXPECT_EQ(answers_.at(1).value(), answers_.at(0).value());
+  EXPECT_EQ(repairs_, 0);
+
+  Ask();
+  env_.RunUntilIdle();
+  EXPECT_EQ(repairs_, 1);
+}
+
 TEST_F(FileHashesTest, AClosingReplicaEndsTheHash) {
   Ask();
   closing_.request_stop();
   env_.RunUntilIdle();
-  EXPECT_EQ(answers_.at(0).error().code(), Code::kCancelled);
+  EXPECT_EQ(answers_.at(0).error().code(), Code::kUnavailable);
+}
+
+TEST_F(FileHashesTest, AStoppingNodeEndsTheHash) {
+  Ask();
+  stopping_ = true;
+  env_.RunUntilIdle();
+  EXPECT_EQ(answers_.at(0).error().code(), Code::kUnavailable);
 }
 
 }  // namespace

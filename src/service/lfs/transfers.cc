@@ -306,20 +306,15 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
     co_return std::move(permit).error();
   }
   LfsDownload download(services, repository, id, size, *std::move(permit));
-  bool is_doubted = false;
-  bool is_here = co_await net::OnPool(services.deps.lfs_bytes, [&] {
+  const bool looks_intact = co_await net::OnPool(services.deps.lfs_bytes, [&] {
     download.Locate();
-    is_doubted = !download.in_bucket_ && objects::IsLfsFileDoubted(download.path());
-    return download.in_bucket_ || HasLfsBytes(services, repository, id, size);
+    return download.in_bucket_ || (!objects::IsLfsFileDoubted(download.path()) &&
+                                   HasLfsBytes(services, repository, id, size));
   });
-  if (is_here && is_doubted) {
-    const Status hashed = co_await download.Hash();
-    is_here = hashed.has_value();
-  }
-  if (!is_here) {
-    const Status repaired = co_await download.Repair();
-    if (!repaired) {
-      co_return repaired.error();
+  if (!looks_intact) {
+    const Status verified = co_await download.Verify();
+    if (!verified) {
+      co_return verified.error();
     }
   }
   co_return download;
@@ -327,13 +322,16 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
 
 Awaitable<Result<std::string>> LfsDownload::Read(std::uint64_t offset, std::uint64_t end) {
   Result<std::string> piece = co_await ReadOnce(offset, end);
-  if (!piece && piece.error().code() == Code::kCorruption) {
-    const Status repaired = co_await Repair();
-    if (repaired && (offset == 0 || !missed_damage_)) {
-      held_.reset();
-      range_check_.reset();
-      piece = co_await ReadOnce(offset, end);
-    }
+  if (piece || piece.error().code() != Code::kCorruption) {
+    co_return piece;
+  }
+  // Only the id decides between damaged bytes and missing or damaged checksums.
+  const Status verified = co_await Verify();
+  if (!verified) {
+    co_return verified.error();
+  }
+  if (offset == 0 || !missed_damage_) {
+    piece = co_await ReadOnce(offset, end);
   }
   co_return piece;
 }
@@ -342,17 +340,8 @@ Awaitable<Result<std::string>> LfsDownload::ReadOnce(std::uint64_t offset, std::
   if (offset == 0 && end == size_) {
     hasher_ = std::make_unique<Sha256Hasher>();
   }
-  const auto read_here = [&] { return ReadHere(offset, end); };
   Result<std::optional<std::string>> here =
-      co_await net::OnPool(services_.deps.lfs_bytes, read_here);
-  if (here && !*here && !in_bucket_) {
-    // Only the id decides between damaged bytes and missing or damaged checksums.
-    const Status hashed = co_await Hash();
-    if (!hashed) {
-      co_return hashed.error();
-    }
-    here = co_await net::OnPool(services_.deps.lfs_bytes, read_here);
-  }
+      co_await net::OnPool(services_.deps.lfs_bytes, [&] { return ReadHere(offset, end); });
   if (!here) {
     co_return std::move(here).error();
   }
@@ -377,25 +366,32 @@ Awaitable<Result<std::string>> LfsDownload::ReadOnce(std::uint64_t offset, std::
   });
 }
 
-Awaitable<Status> LfsDownload::Hash() {
-  const auto start = [this](auto done) {
-    services_.lfs_hashes.Hash(repository_.objects().lfs(), id_, repository_.closing(),
-                              std::move(done));
-  };
-  Result<std::string> checksums = co_await net::AwaitCallback<Result<std::string>>(start);
-  if (!checksums) {
-    co_return checksums.error();
+Awaitable<Status> LfsDownload::Verify() {
+  held_.reset();
+  range_check_.reset();
+  Status verified = Ok();
+  if (!in_bucket_) {
+    using enum FileHashes::Reason;
+    const auto start = [this](auto done) {
+      services_.lfs_hashes.Verify(
+          {.store = repository_.objects().lfs(),
+           .id = id_,
+           .reason = std::exchange(lacks_checksums_, false) ? kNoChecksums : kDoubt,
+           .closing = repository_.closing(),
+           .repair = [this] { return repository_.RepairLfsFile(id_); }},
+          std::move(done));
+    };
+    Result<std::string> checksums = co_await net::AwaitCallback<Result<std::string>>(start);
+    if (checksums) {
+      range_check_.emplace(id_, size_, *std::move(checksums));
+    } else {
+      verified = checksums.error();
+    }
   }
-  range_check_.emplace(id_, size_, *std::move(checksums));
-  co_return Ok();
-}
-
-// A file that has moved to the bucket needs no repair here.
-Awaitable<Status> LfsDownload::Repair() {
-  return net::OnPool(services_.deps.lfs_waits, [this] {
-    const Status repaired = in_bucket_ ? Ok() : repository_.RepairLfsFile(id_);
+  // A file that has moved to the bucket needs no repair here.
+  co_return co_await net::OnPool(services_.deps.lfs_bytes, [&] {
     Locate();
-    return in_bucket_ ? Ok() : repaired;
+    return in_bucket_ ? Ok() : verified;
   });
 }
 
@@ -426,7 +422,9 @@ Result<std::string> LfsDownload::ReadPiece(std::uint64_t offset) {
 Result<std::optional<std::string>> LfsDownload::ReadFromDisk(std::uint64_t offset,
                                                              std::size_t size_max) {
   if (!range_check_) {
-    range_check_.emplace(id_, size_, services_.lfs_hashes.FindChecksums(path()));
+    std::string checksums = services_.lfs_hashes.FindChecksums(path());
+    lacks_checksums_ = checksums.empty();
+    range_check_.emplace(id_, size_, std::move(checksums));
   }
   std::optional<std::string> piece = QUORATE_TRY(range_check_->ReadPiece(
       offset / kLfsPieceBytes, [this](std::uint64_t at) { return ReadPiece(at); }));
@@ -440,7 +438,7 @@ Result<std::optional<std::string>> LfsDownload::ReadFromDisk(std::uint64_t offse
       QUORATE_TRY(Check((*std::move(piece)).substr(offset % kLfsPieceBytes, size_max), offset)));
 }
 
-// Blocks. Returns nullopt if the piece must come from the bucket, or the file on the disk must be hashed.
+// Blocks. Returns nullopt if the piece must come from the bucket, or the file on the disk must be verified.
 Result<std::optional<std::string>> LfsDownload::ReadHere(std::uint64_t offset, std::uint64_t end) {
   const std::size_t size_max = std::min<std::uint64_t>(end - offset, kLfsPieceBytes);
   if (in_bucket_) {

@@ -97,8 +97,7 @@ class LfsDownload {
         size_(size),
         permit_(std::move(permit)) {}
 
-  Awaitable<Status> Hash();
-  Awaitable<Status> Repair();
+  Awaitable<Status> Verify();
   Awaitable<Result<std::string>> ReadOnce(std::uint64_t offset, std::uint64_t end);
   void Locate();
   Result<std::string> ReadPiece(std::uint64_t offset);
@@ -117,6 +116,7 @@ class LfsDownload {
   Admission::Grant permit_;
   std::unique_ptr<Sha256Hasher> hasher_;  // Null: the client gets only a part.
   std::optional<objects::LfsRangeCheck> range_check_;
+  bool lacks_checksums_ = false;
   bool missed_damage_ = false;  // The checksums have let wrong bytes pass.
 };
 

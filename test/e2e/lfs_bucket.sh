@@ -128,7 +128,7 @@ test_expect_success 'the archive restores without the bucket, and the result can
 test_expect_success 'an interrupted restore into a bucket does not continue without it' '
   mkdir second && table "$PWD/second" >second.toml && slow=$(ls archive/lfs/*/"$(lfs_id w/huge.bin)".*) && mv "$slow" aside && mkfifo "$slow" &&
   { "$QUORATE" restore archive --data small --config second.toml & } && restoring=$! && other_pids+=("$restoring") &&
-  { kill -KILL $restoring && ! wait $restoring; } >"$slow" && mv aside "$slow" &&
+  has_begun() { [[ $(find second/lfs -type f) ]]; } && eventually has_begun && kill -KILL $restoring && ! wait $restoring && mv aside "$slow" &&
   test_must_fail "$QUORATE" restore archive --data small 2>said && grep "the same --config" said'
 
 test_expect_success 'a restore into a new bucket needs no disk for the files' '

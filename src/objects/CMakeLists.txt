@@ -96,8 +96,8 @@ quorate_module(objects
     indexing_budget.h
     inventory.h
     lfs_doubt.h
+    lfs_piece_check.h
     lfs_pointers.h
-    lfs_range_check.h
     lfs_store.h
     lru_map.h
     object_cache.h
@@ -198,7 +198,7 @@ quorate_module(objects
     internal/store/store_context.cc
     index_copy.cc
     inventory.cc
-    lfs_range_check.cc
+    lfs_piece_check.cc
     lfs_receiver.cc
     lfs_doubt.cc
     lfs_sharing.cc
@@ -234,7 +234,7 @@ quorate_module(objects
     internal/repack/repack_plan_test.cc
     internal/repack/copying_repack_test.cc
     internal/store/store_context_test.cc
-    lfs_range_check_test.cc
+    lfs_piece_check_test.cc
     lfs_store_test.cc
     lru_map_test.cc
     object_store_check_test.cc

@@ -17,7 +17,7 @@
 #include "env/device_error.h"
 #include "env/posix/hard_link.h"
 #include "objects/internal/common/lfs_part.h"
-#include "objects/lfs_range_check.h"
+#include "objects/lfs_piece_check.h"
 
 namespace quorate::objects {
 namespace {

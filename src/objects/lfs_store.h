@@ -94,7 +94,7 @@ class LfsStore {
   // Hashes the file, and fails with kCorruption if it is missing or damaged. `on_bytes` gets the size of each piece,
   // and an error from it ends the check.
   Status Check(const Sha256Digest& id, const std::function<Status(std::size_t)>& on_bytes) const;
-  // Works like Check(), and returns the checksums for an LfsRangeCheck.
+  // Works like Check(), and returns the checksums for an LfsPieceCheck.
   Result<std::string> Checksum(const Sha256Digest& id,
                                const std::function<Status(std::size_t)>& on_bytes) const;
   // Marks a file as lost: no other replica is known to have it intact, so clients are asked to upload it. An upload

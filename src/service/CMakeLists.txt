@@ -74,7 +74,7 @@ quorate_module(service
     layer.h
     letter_case.h
     lfs/credential.h
-    lfs/file_hashes.h
+    lfs/file_verifier.h
     lfs/list_files.h
     lfs/locks.h
     lfs/other_store.h
@@ -202,7 +202,7 @@ quorate_module(service
     layer.cc
     letter_case.cc
     lfs/credential.cc
-    lfs/file_hashes.cc
+    lfs/file_verifier.cc
     lfs/list_files.cc
     lfs/locks.cc
     lfs/other_store.cc
@@ -276,7 +276,7 @@ quorate_module(service
     fork_guard_test.cc
     import/tar_test.cc
     layer_test.cc
-    lfs/file_hashes_test.cc
+    lfs/file_verifier_test.cc
     lfs/locks_test.cc
     lfs/other_store_test.cc
     lfs/upload_space_test.cc

@@ -9,7 +9,7 @@
 #include "service/fetch/pack_cache.h"
 #include "service/fetch/ref_cache.h"
 #include "service/fetch/view_cache.h"
-#include "service/lfs/file_hashes.h"
+#include "service/lfs/file_verifier.h"
 #include "service/lfs/upload_space.h"
 #include "service/service_metrics.h"
 #include "service/services.h"
@@ -30,7 +30,7 @@ struct ServiceLayer::Parts {
   const std::shared_ptr<Admission> admission = std::make_shared<Admission>(options, deps);
   UploadSpace lfs_space{[this] { return deps.node.repositories().SpareBytes(); }};
   std::atomic<bool> stopping = false;
-  FileHashes lfs_hashes{deps.lfs_hashes, deps.lfs_waits, stopping};
+  FileVerifier lfs_verifier{deps.lfs_hashes, deps.lfs_waits, stopping};
   query::Caches query_caches;
   CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
@@ -79,7 +79,7 @@ Result<std::unique_ptr<ServiceLayer>> ServiceLayer::Open(ServiceOptions options,
                                    .packs = *parts->packs,
                                    .admission = *parts->admission,
                                    .lfs_space = parts->lfs_space,
-                                   .lfs_hashes = parts->lfs_hashes,
+                                   .lfs_verifier = parts->lfs_verifier,
                                    .query_caches = parts->query_caches,
                                    .commit_queues = parts->commit_queues,
                                    .stopping = parts->stopping});

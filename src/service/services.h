@@ -17,7 +17,7 @@ namespace quorate::service {
 
 class Admission;
 class CommitQueues;
-class FileHashes;
+class FileVerifier;
 class PackCache;
 class RefCache;
 class UploadSpace;
@@ -35,7 +35,7 @@ struct Services {
   PackCache& packs;
   Admission& admission;
   UploadSpace& lfs_space;
-  FileHashes& lfs_hashes;
+  FileVerifier& lfs_verifier;
   query::Caches& query_caches;
   CommitQueues& commit_queues;
   const std::atomic<bool>& stopping;

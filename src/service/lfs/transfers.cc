@@ -22,7 +22,7 @@
 #include "objects/object_store.h"
 #include "offload/lfs_bucket.h"
 #include "service/authorize.h"
-#include "service/lfs/file_hashes.h"
+#include "service/lfs/file_verifier.h"
 #include "service/lfs/upload_space.h"
 #include "service/quota_guard.h"
 #include "service/read_repository.h"
@@ -368,12 +368,12 @@ Awaitable<Result<std::string>> LfsDownload::ReadOnce(std::uint64_t offset, std::
 
 Awaitable<Status> LfsDownload::Verify() {
   held_.reset();
-  range_check_.reset();
+  piece_check_.reset();
   Status verified = Ok();
   if (!in_bucket_) {
-    using enum FileHashes::Reason;
+    using enum FileVerifier::Reason;
     const auto start = [this](auto done) {
-      services_.lfs_hashes.Verify(
+      services_.lfs_verifier.Verify(
           {.store = repository_.objects().lfs(),
            .id = id_,
            .reason = std::exchange(lacks_checksums_, false) ? kNoChecksums : kDoubt,
@@ -383,7 +383,7 @@ Awaitable<Status> LfsDownload::Verify() {
     };
     Result<std::string> checksums = co_await net::AwaitCallback<Result<std::string>>(start);
     if (checksums) {
-      range_check_.emplace(id_, size_, *std::move(checksums));
+      piece_check_.emplace(id_, size_, *std::move(checksums));
     } else {
       verified = checksums.error();
     }
@@ -421,12 +421,12 @@ Result<std::string> LfsDownload::ReadPiece(std::uint64_t offset) {
 // Blocks. Returns nullopt if the checksums do not confirm the bytes.
 Result<std::optional<std::string>> LfsDownload::ReadFromDisk(std::uint64_t offset,
                                                              std::size_t size_max) {
-  if (!range_check_) {
-    std::string checksums = services_.lfs_hashes.FindChecksums(path());
+  if (!piece_check_) {
+    std::string checksums = services_.lfs_verifier.FindChecksums(path());
     lacks_checksums_ = checksums.empty();
-    range_check_.emplace(id_, size_, std::move(checksums));
+    piece_check_.emplace(id_, size_, std::move(checksums));
   }
-  std::optional<std::string> piece = QUORATE_TRY(range_check_->ReadPiece(
+  std::optional<std::string> piece = QUORATE_TRY(piece_check_->ReadPiece(
       offset / kLfsPieceBytes, [this](std::uint64_t at) { return ReadPiece(at); }));
   if (!piece) {
     return piece;

@@ -18,7 +18,7 @@
 #include "env/posix/mapped_file.h"
 #include "net/asio.h"
 #include "net/client.h"
-#include "objects/lfs_range_check.h"
+#include "objects/lfs_piece_check.h"
 #include "service/admission/admission.h"
 #include "service/request_context.h"
 #include "service/services.h"
@@ -115,7 +115,7 @@ class LfsDownload {
   std::optional<txn::LfsFile> in_bucket_;  // The record, while the bucket has the file.
   Admission::Grant permit_;
   std::unique_ptr<Sha256Hasher> hasher_;  // Null: the client gets only a part.
-  std::optional<objects::LfsRangeCheck> range_check_;
+  std::optional<objects::LfsPieceCheck> piece_check_;
   bool lacks_checksums_ = false;
   bool missed_damage_ = false;  // The checksums have let wrong bytes pass.
 };

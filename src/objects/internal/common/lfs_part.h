@@ -12,7 +12,7 @@
 #include "base/digest.h"
 #include "base/result.h"
 #include "env/file_system.h"
-#include "objects/lfs_range_check.h"
+#include "objects/lfs_piece_check.h"
 #include "objects/lfs_store.h"
 
 namespace quorate::objects {

@@ -1,4 +1,4 @@
-#include "objects/lfs_range_check.h"
+#include "objects/lfs_piece_check.h"
 
 #include <gtest/gtest.h>
 
@@ -13,7 +13,7 @@ namespace quorate::objects {
 namespace {
 
 // The file has only zeros, except for the byte at `damaged_`.
-class LfsRangeCheckTest : public ::testing::Test {
+class LfsPieceCheckTest : public ::testing::Test {
  protected:
   static constexpr std::uint64_t kPiece = kLfsPieceBytes;
 
@@ -26,7 +26,7 @@ class LfsRangeCheckTest : public ::testing::Test {
     }
     checksums_ = ChecksumLfsSpans(id, checksums + ChecksumBlocks(std::string(5, '\0'), kPiece));
   }
-  bool Confirms(LfsRangeCheck& check, std::uint64_t number) {
+  bool Confirms(LfsPieceCheck& check, std::uint64_t number) {
     const auto read = [this](std::uint64_t offset) -> Result<std::string> {
       ++reads_;
       std::string bytes(std::min(kPiece, size_ - offset), '\0');
@@ -37,7 +37,7 @@ class LfsRangeCheckTest : public ::testing::Test {
     };
     return check.ReadPiece(number, read)->has_value();
   }
-  LfsRangeCheck Open() const { return {Sha256("a"), size_, checksums_}; }
+  LfsPieceCheck Open() const { return {Sha256("a"), size_, checksums_}; }
 
   std::string checksums_;
   std::uint64_t size_ = 0;
@@ -45,44 +45,44 @@ class LfsRangeCheckTest : public ::testing::Test {
   int reads_ = 0;
 };
 
-TEST_F(LfsRangeCheckTest, ReadsEachPieceOnce) {
+TEST_F(LfsPieceCheckTest, ReadsEachPieceOnce) {
   Note(10);
-  LfsRangeCheck check = Open();
+  LfsPieceCheck check = Open();
   EXPECT_TRUE(Confirms(check, 9));
   EXPECT_TRUE(Confirms(check, 10));
   EXPECT_EQ(reads_, 2);
 }
 
-TEST_F(LfsRangeCheckTest, FindsDamageInALargeFile) {
+TEST_F(LfsPieceCheckTest, FindsDamageInALargeFile) {
   Note(4000);
   damaged_ = size_ - 1;
-  LfsRangeCheck check = Open();
+  LfsPieceCheck check = Open();
   EXPECT_TRUE(Confirms(check, 77));
   EXPECT_TRUE(Confirms(check, 78));
   EXPECT_EQ(reads_, 6);
   EXPECT_FALSE(Confirms(check, 4000));
 }
 
-TEST_F(LfsRangeCheckTest, FindsDamageThatComesAfterTheCheckOfItsSpan) {
+TEST_F(LfsPieceCheckTest, FindsDamageThatComesAfterTheCheckOfItsSpan) {
   Note(4000);
-  LfsRangeCheck check = Open();
+  LfsPieceCheck check = Open();
   EXPECT_TRUE(Confirms(check, 77));
   damaged_ = 78 * kPiece;
   EXPECT_FALSE(Confirms(check, 78));
 }
 
-TEST_F(LfsRangeCheckTest, ConfirmsNothingWithoutTheChecksumsOfThisFile) {
+TEST_F(LfsPieceCheckTest, ConfirmsNothingWithoutTheChecksumsOfThisFile) {
   Note(3, Sha256("b"));
-  LfsRangeCheck foreign = Open();
+  LfsPieceCheck foreign = Open();
   EXPECT_FALSE(Confirms(foreign, 1));
   checksums_.clear();
-  LfsRangeCheck bare = Open();
+  LfsPieceCheck bare = Open();
   EXPECT_FALSE(Confirms(bare, 1));
 }
 
-TEST_F(LfsRangeCheckTest, ChecksASmallFileByItsId) {
+TEST_F(LfsPieceCheckTest, ChecksASmallFileByItsId) {
   size_ = 100;
-  LfsRangeCheck check(Sha256(std::string(100, '\0')), size_, "");
+  LfsPieceCheck check(Sha256(std::string(100, '\0')), size_, "");
   EXPECT_TRUE(Confirms(check, 0));
   damaged_ = 99;
   EXPECT_FALSE(Confirms(check, 0));

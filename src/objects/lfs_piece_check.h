@@ -25,13 +25,13 @@ std::string ChecksumLfsSpans(const Sha256Digest& id, std::string_view pieces);
 std::string ReadLfsChecksums(const std::string& path);
 void WriteLfsChecksums(const std::string& path, const std::string& checksums);
 
-// LfsRangeCheck returns the pieces of one file to one reader.
-class LfsRangeCheck {
+// LfsPieceCheck returns the pieces of one file to one reader.
+class LfsPieceCheck {
  public:
   // Returns the piece that begins at `offset`.
   using Read = std::function<Result<std::string>(std::uint64_t offset)>;
 
-  LfsRangeCheck(const Sha256Digest& id, std::uint64_t size, std::string checksums)
+  LfsPieceCheck(const Sha256Digest& id, std::uint64_t size, std::string checksums)
       : id_(id), size_(size), checksums_(std::move(checksums)) {}
 
   // Returns the piece with this number, or nullopt if the checksums do not confirm it. The first call for a span reads

@@ -1,4 +1,4 @@
-#include "service/lfs/file_hashes.h"
+#include "service/lfs/file_verifier.h"
 
 #include <gtest/gtest.h>
 
@@ -17,18 +17,18 @@
 namespace quorate::service {
 namespace {
 
-class FileHashesTest : public ::testing::Test {
+class FileVerifierTest : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(files_.CreateDirectories(std::filesystem::path(path_).parent_path()));
     ASSERT_TRUE(files_.WriteFile(path_, bytes_));
   }
-  void Ask(FileHashes::Reason reason = FileHashes::Reason::kDoubt) {
+  void Ask(FileVerifier::Reason reason = FileVerifier::Reason::kDoubt) {
     const auto repair = [this] {
       ++repairs_;
       return has_source_ ? files_.WriteFile(path_, bytes_) : Error(Code::kCorruption, "lost");
     };
-    hashes_.Verify(
+    verifier_.Verify(
         {.store = store_,
          .id = Sha256(bytes_),
          .reason = reason,
@@ -44,15 +44,15 @@ class FileHashesTest : public ::testing::Test {
   objects::LfsStore store_{folder_.path(), files_, env_, 0};
   const std::string path_ = store_.PathOf(Sha256(bytes_));
   std::atomic<bool> stopping_ = false;
-  FileHashes hashes_{env_, env_, stopping_};
+  FileVerifier verifier_{env_, env_, stopping_};
   bool has_source_ = true;
   int repairs_ = 0;
   std::stop_source closing_;
   std::vector<Result<std::string>> answers_;
 };
 
-TEST_F(FileHashesTest, ConcurrentDownloadsShareOneHash) {
-  EXPECT_EQ(hashes_.FindChecksums(path_), "");
+TEST_F(FileVerifierTest, ConcurrentDownloadsShareOneHash) {
+  EXPECT_EQ(verifier_.FindChecksums(path_), "");
   objects::DoubtLfsFile(path_);
   Ask();
   Ask();
@@ -60,17 +60,17 @@ TEST_F(FileHashesTest, ConcurrentDownloadsShareOneHash) {
   EXPECT_FALSE(env_.RunOne());
   ASSERT_EQ(answers_.size(), 2U);
   EXPECT_EQ(answers_[1].value().size(), 12U);
-  EXPECT_EQ(hashes_.FindChecksums(path_), answers_[0].value());
+  EXPECT_EQ(verifier_.FindChecksums(path_), answers_[0].value());
   EXPECT_FALSE(objects::IsLfsFileDoubted(path_));
 }
 
-TEST_F(FileHashesTest, ADamagedFileGetsNoChecksumsUntilItIsRepaired) {
+TEST_F(FileVerifierTest, ADamagedFileGetsNoChecksumsUntilItIsRepaired) {
   has_source_ = false;
   ASSERT_TRUE(files_.WriteAt(path_, 5, "y"));
   Ask();
   env_.RunUntilIdle();
   EXPECT_EQ(answers_.at(0).error().code(), Code::kCorruption);
-  EXPECT_EQ(hashes_.FindChecksums(path_), "");
+  EXPECT_EQ(verifier_.FindChecksums(path_), "");
 
   ASSERT_TRUE(files_.WriteAt(path_, 5, "x"));
   Ask();
@@ -78,7 +78,7 @@ TEST_F(FileHashesTest, ADamagedFileGetsNoChecksumsUntilItIsRepaired) {
   EXPECT_TRUE(answers_.at(1));
 }
 
-TEST_F(FileHashesTest, DownloadsBeforeAndDuringARepairShareIt) {
+TEST_F(FileVerifierTest, DownloadsBeforeAndDuringARepairShareIt) {
   ASSERT_TRUE(files_.WriteAt(path_, 5, "y"));
   Ask();
   Ask();
@@ -93,12 +93,12 @@ TEST_F(FileHashesTest, DownloadsBeforeAndDuringARepairShareIt) {
   EXPECT_EQ(repairs_, 1);
 }
 
-TEST_F(FileHashesTest, OnlyADoubtHashesAFileThatGotItsChecksumsMeanwhile) {
+TEST_F(FileVerifierTest, OnlyADoubtHashesAFileThatGotItsChecksumsMeanwhile) {
   Ask();
   env_.RunUntilIdle();
   ASSERT_TRUE(files_.WriteAt(path_, 5, "y"));  // A hash would notice that.
 
-  Ask(FileHashes::Reason::kNoChecksums);
+  Ask(FileVerifier::Reason::kNoChecksums);
   env_.RunUntilIdle();
   EXPECT_EQ(answers_.at(1).value(), answers_.at(0).value());
   EXPECT_EQ(repairs_, 0);
@@ -108,14 +108,26 @@ TEST_F(FileHashesTest, OnlyADoubtHashesAFileThatGotItsChecksumsMeanwhile) {
   EXPECT_EQ(repairs_, 1);
 }
 
-TEST_F(FileHashesTest, AClosingReplicaEndsTheHash) {
+TEST_F(FileVerifierTest, ADoubtThatJoinsARequestForChecksumsGetsItsRepair) {
+  Ask();
+  env_.RunUntilIdle();
+  ASSERT_TRUE(files_.WriteAt(path_, 5, "y"));
+
+  Ask(FileVerifier::Reason::kNoChecksums);
+  Ask();
+  env_.RunUntilIdle();
+  EXPECT_TRUE(answers_.at(2));
+  EXPECT_EQ(repairs_, 1);
+}
+
+TEST_F(FileVerifierTest, AClosingReplicaEndsTheHash) {
   Ask();
   closing_.request_stop();
   env_.RunUntilIdle();
   EXPECT_EQ(answers_.at(0).error().code(), Code::kUnavailable);
 }
 
-TEST_F(FileHashesTest, AStoppingNodeEndsTheHash) {
+TEST_F(FileVerifierTest, AStoppingNodeEndsTheHash) {
   Ask();
   stopping_ = true;
   env_.RunUntilIdle();

@@ -1,4 +1,4 @@
-#include "objects/lfs_range_check.h"
+#include "objects/lfs_piece_check.h"
 
 #include <sys/xattr.h>
 
@@ -59,7 +59,7 @@ void WriteLfsChecksums(const std::string& path, const std::string& checksums) {
   }
 }
 
-Result<std::optional<std::string>> LfsRangeCheck::ReadPiece(std::uint64_t number,
+Result<std::optional<std::string>> LfsPieceCheck::ReadPiece(std::uint64_t number,
                                                             const Read& read) {
   std::optional<std::string> piece = QUORATE_TRY(read(number * kLfsPieceBytes));
   if (size_ <= kLfsPieceBytes) {

@@ -1,4 +1,4 @@
-// FileHashes provides the checksums against which downloads check an LFS file on this node's disk, and has a damaged file
+// FileVerifier provides the checksums against which downloads check an LFS file on this node's disk, and has a damaged file
 // repaired.
 //
 // Safe from any thread. A hash may take minutes, so it has threads of its own. Concurrent downloads of a file share its hash
@@ -22,7 +22,7 @@
 
 namespace quorate::service {
 
-class FileHashes {
+class FileVerifier {
  public:
   enum class Reason { kNoChecksums, kDoubt };
   struct Request {
@@ -34,7 +34,7 @@ class FileHashes {
   };
 
   // The references outlive this object. `stopping` ends all hashes.
-  FileHashes(env::StrandPool& hashes, env::StrandPool& repairs, const std::atomic<bool>& stopping)
+  FileVerifier(env::StrandPool& hashes, env::StrandPool& repairs, const std::atomic<bool>& stopping)
       : hashes_(hashes), repairs_(repairs), stopping_(stopping) {}
 
   // Returns an empty string if the file has no checksums yet. Blocks.
@@ -44,8 +44,18 @@ class FileHashes {
   void Verify(Request request, Callback<Result<std::string>> done);
 
  private:
-  Result<std::string> Hash(const Request& request, Reason reason);
-  void Finish(const Request& request, const Result<std::string>& checksums);
+  struct Waiters {
+    void Answer(const Result<std::string>& checksums);
+
+    std::vector<Callback<Result<std::string>>> callbacks;
+    bool has_doubt = false;
+  };
+
+  std::string FindTrustedChecksums(const std::string& path);
+  bool FinishWithoutHash(const std::string& path);
+  Result<std::string> Repair(const Request& request);
+  Result<std::string> Hash(const Request& request);
+  void Finish(const std::string& path, const Result<std::string>& checksums);
 
   env::StrandPool& hashes_;
   env::StrandPool& repairs_;
@@ -53,8 +63,7 @@ class FileHashes {
   // The checksums that the file system has not stored, by the path of the file.
   objects::LruMap<std::string, std::string> unstored_{4 << 20};
   Mutex mutex_;
-  std::map<std::string, std::vector<Callback<Result<std::string>>>> waiters_
-      QUORATE_GUARDED_BY(mutex_);
+  std::map<std::string, Waiters> waiters_ QUORATE_GUARDED_BY(mutex_);
 };
 
 }  // namespace quorate::service

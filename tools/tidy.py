@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "33539bbb9d7f00ca709f48f1b86fac5c50c5d400"
+BASE = "aaf1483db09da0abecd56e24006bf1ef5584d9c7"
 TIDY = "clang-tidy-22"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30

@@ -6,6 +6,7 @@
 
 #include "archive/format/words.h"
 #include "archive/storage/folder.h"
+#include "env/device_error.h"
 
 namespace quorate::archive {
 namespace {
@@ -17,13 +18,14 @@ constexpr int kFormerEncrypted = 2;
 constexpr int kPlain = 3;
 constexpr int kEncrypted = 4;
 
-}  // namespace
-
+// Returns whether another attempt, or other credentials, may still read the file.
 bool IsAboutStorage(const Error& error) {
   const Code code = error.code();
-  return IsBucketFailure(error) || code == Code::kUnavailable || code == Code::kInvalidArgument ||
-         code == Code::kCancelled;
+  return IsBucketFailure(error) || env::IsShortage(error) || code == Code::kUnavailable ||
+         code == Code::kInvalidArgument || code == Code::kCancelled;
 }
+
+}  // namespace
 
 Result<std::optional<Cipher>> ReadKeyOf(const ArchivePlace& place, env::FileSystem& files) {
   if (place.key_file.empty()) {

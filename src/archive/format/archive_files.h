@@ -33,8 +33,6 @@ struct ArchivePlace {
 Result<std::optional<Cipher>> ReadKeyOf(const ArchivePlace& place, env::FileSystem& files);
 Result<std::unique_ptr<Storage>> OpenStorage(const ArchivePlace& place, env::FileSystem& files,
                                              std::string writer, std::stop_token cancelled);
-// Returns whether another attempt, or other credentials, may still read the file.
-bool IsAboutStorage(const Error& error);
 
 class ArchiveFiles {
  public:

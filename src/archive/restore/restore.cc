@@ -29,6 +29,7 @@
 #include "cluster/common/versions.h"
 #include "cluster/partition/partition.h"
 #include "cluster/scrubbing/replica_checks.h"
+#include "env/device_error.h"
 #include "git/object/lfs_pointer.h"
 #include "git/rules/push_rules.h"
 #include "objects/accepted_pack.h"
@@ -81,7 +82,7 @@ Error MismatchIn(std::string_view segment) {
 }
 
 bool IsTransientRestoreError(const Error& error, const cluster::Membership& membership) {
-  if (IsBucketFailure(error)) {
+  if (IsBucketFailure(error) || env::IsShortage(error)) {
     return true;
   }
   if (txn::IsQuotaRefusal(error)) {

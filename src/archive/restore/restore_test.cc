@@ -18,6 +18,7 @@
 #include "cluster/cluster_admin.h"
 #include "cluster/common/versions.h"
 #include "cluster/housekeeping/archive_wait.h"
+#include "env/device_error.h"
 #include "env/testing/file_system_wrapper.h"
 #include "txn/consumer.h"
 
@@ -414,6 +415,21 @@ TEST_F(RestoreTest, ARefusalOrALostMountIsNoDamage) {
   const Result<RestoreTestReport> restore_test =
       RunRestoreTest(refused, request, *Restoration().node, [](std::size_t) { return Ok(); });
   EXPECT_EQ(restore_test.error().code(), Code::kInvalidArgument);
+}
+
+TEST_F(RestoreTest, AShortageOfDescriptorsIsNoDamage) {
+  const Ids commits = PushAndArchive(2);
+  Restore({.lsn = Lsn{1}});
+  FilesBeforePack exhausted(world_.files, []() -> Status {
+    return Error(Code::kInternal, "too many open files")
+        .WithDetail(std::make_shared<env::Shortage>());
+  });
+  const auto interrupted = RestoreAgain(ArchiveFiles(std::make_unique<Folder>(target_, exhausted)));
+  ASSERT_FALSE(interrupted);
+  EXPECT_EQ(interrupted.error().message(), "a: too many open files");
+
+  EXPECT_TRUE(RestoreAgain(files_).value().at("a").end);
+  EXPECT_EQ(RestoredMain("a"), commits.back());
 }
 
 TEST_F(RestoreTest, EachFileThatIsMissingOrChangedIsNamed) {

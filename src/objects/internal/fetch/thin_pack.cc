@@ -1,9 +1,12 @@
 #include "objects/internal/fetch/thin_pack.h"
 
+#include <algorithm>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
 
+#include "git/memory_settings.h"
 #include "git/pack/pack_stream_check.h"
 #include "objects/fetch_answer.h"
 #include "objects/internal/common/git_step.h"
@@ -51,10 +54,14 @@ Status SendAnswer(FetchAnswer& answer, const PackSink& sink, const std::stop_tok
 Status PackWithGit(StoreContext& context, const std::vector<git::ObjectId>& tips,
                    const std::vector<git::ObjectId>& known, const PackSink& sink,
                    const std::stop_token& cancelled) {
+  // Git copies the stored deltas of larger files. A search for new ones costs 0.1 s for each MiB that has none.
+  const std::uint64_t searched_bytes_max = std::min<std::uint64_t>(16 << 20, git::BigFileBytes());
   const GitPlace place = QUORATE_TRY(context.ForGit());
   const auto step = QUORATE_TRY(GitStep::Start(
       context.children, place, cancelled,
-      WithoutDerivedIndexes({"-c", "pack.threads=1", "pack-objects", "--revs", "--thin", "--stdout",
+      WithoutDerivedIndexes({"-c", "pack.threads=1", "-c",
+                             "core.bigFileThreshold=" + std::to_string(searched_bytes_max),
+                             "pack-objects", "--revs", "--thin", "--stdout",
                              "--no-use-bitmap-index", "--delta-base-offset", "--quiet"}),
       /*background=*/true));
   std::string input;

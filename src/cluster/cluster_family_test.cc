@@ -194,7 +194,7 @@ TEST_F(ClusterFamilyTest, AFullNodeWithoutAPeerPortCopiesAnLfsFileFromARelative)
   std::filesystem::rename(original, disk.Resolve(original));
   std::filesystem::remove(shared);
 
-  const Status repaired = Open(world, "b")->RepairLfsFile(Sha256(file_));
+  const Status repaired = Open(world, "b")->RepairLfsFile(Sha256(file_), {});
 
   EXPECT_TRUE(repaired) << repaired.error().ToString();
   EXPECT_EQ(CountNames(shared), 1U);
@@ -559,7 +559,7 @@ TEST_F(ClusterFamilyTest, ALostLfsFileIsLinkedFromARelativeWithoutOtherNodes) {
   std::filesystem::remove(of_origin);
   ASSERT_TRUE(nodes_[2]->files.WriteFile(of_origin, "rot"));
 
-  ASSERT_TRUE(fork->RepairLfsFile(Sha256(file_)));
+  ASSERT_TRUE(fork->RepairLfsFile(Sha256(file_), {}));
 
   EXPECT_EQ(nodes_[2]->files.ReadFile(path).value(), file_);
   EXPECT_GE(CountNames(path), 2U);

@@ -201,13 +201,30 @@ TEST_F(ClusterLfsTest, AFileIsNotLostBecauseItsRepairDoesNotFit) {
   nodes_[0]->disk.Fill("/incoming/lfs-");
   std::filesystem::remove(PathOf(0, bytes));
 
-  const Status repaired = repository->RepairLfsFile(Sha256(bytes));
+  const Status repaired = repository->RepairLfsFile(Sha256(bytes), {});
 
   ASSERT_FALSE(repaired);
   EXPECT_EQ(repaired.error().code(), Code::kResourceExhausted);
   EXPECT_FALSE(repository->objects().lfs().IsLost(Sha256(bytes)));
   nodes_[0]->disk.Free();
-  EXPECT_TRUE(repository->RepairLfsFile(Sha256(bytes)));
+  EXPECT_TRUE(repository->RepairLfsFile(Sha256(bytes), {}));
+}
+
+TEST_F(ClusterLfsTest, AFileIsNotLostBecauseItsRepairWasStopped) {
+  Replicate("art");
+  const std::string bytes = Content(0);
+  ASSERT_TRUE(Upload(0, bytes));
+  ASSERT_TRUE(Serves(1, bytes) && Serves(2, bytes));
+  const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
+  std::filesystem::remove(PathOf(0, bytes));
+  std::stop_source cancelled;
+  cancelled.request_stop();
+
+  const Status repaired = repository->RepairLfsFile(Sha256(bytes), cancelled.get_token());
+
+  ASSERT_FALSE(repaired);
+  EXPECT_EQ(repaired.error().code(), Code::kUnavailable);
+  EXPECT_FALSE(repository->objects().lfs().IsLost(Sha256(bytes)));
 }
 
 TEST_F(ClusterLfsTest, ACheckAndAPurgeSayThatARepairDoesNotFit) {
@@ -274,7 +291,7 @@ TEST_F(ClusterLfsTest, AFileThatCameBackCountsAsLostUntilAMajorityHasIt) {
   std::fstream(PathOf(1, bytes), std::ios::in | std::ios::out) << "rot";
   std::filesystem::remove(PathOf(2, bytes));
   const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
-  ASSERT_FALSE(repository->RepairLfsFile(id));
+  ASSERT_FALSE(repository->RepairLfsFile(id, {}));
   ASSERT_TRUE(Upload(0, bytes));
 
   Stop(1);

@@ -32,6 +32,7 @@ class HttpServer::Impl {
     deps_.layer.BeginStop();
     kept_connections_.Stop();
     listener_->Stop(drain, [this] {
+      deps_.layer.GiveUp();
       deps_.before_giving_up();
       node_deps_.logger.Warn("stopping: requests still wait; they are answered with an error", {});
       node_deps_.node.GiveUp();

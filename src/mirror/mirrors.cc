@@ -35,10 +35,14 @@ void Mirrors::Start() {
   loop_.Start();
 }
 
-void Mirrors::Stop() {
+void Mirrors::BeginStop() {
   tasks_.Stop();
   loop_.Stop();
-  runner_.Stop();
+  runner_.CancelAll();
+}
+
+void Mirrors::Stop() {
+  runner_.AwaitRuns();
 }
 
 Answer Mirrors::AnswerTo(const Question& question) {

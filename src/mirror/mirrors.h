@@ -22,7 +22,9 @@ class Mirrors {
   Mirrors(HostOptions hosts, const service::Services& services, env::StrandPool& pool);
 
   void Start();
-  // Ends the runs. Blocks. Must precede the destructor.
+  // Cancels the runs, and begins no others. Blocks, but does not wait for the runs.
+  void BeginStop();
+  // Waits for the runs. Must follow BeginStop(), and precede the destructor.
   void Stop();
 
  private:

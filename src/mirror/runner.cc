@@ -161,13 +161,17 @@ void Runner::CancelOutdated() {
   }
 }
 
-void Runner::Stop() {
+void Runner::CancelAll() {
+  const MutexLock lock(mutex_);
+  stopping_ = true;
+  for (auto& [mirror, active] : active_) {
+    active.cancel.request_stop();
+  }
+}
+
+void Runner::AwaitRuns() {
   env::RetryUntil({.pause = std::chrono::milliseconds(5)}, [this] {
     const MutexLock lock(mutex_);
-    stopping_ = true;
-    for (auto& [mirror, active] : active_) {
-      active.cancel.request_stop();
-    }
     return active_.empty();
   });
 }

@@ -22,7 +22,7 @@ class Runner {
  public:
   static constexpr std::size_t kRunsMax = 12;
 
-  // `services` is used until Stop(). The others outlive it.
+  // `services` is used until AwaitRuns(). The others outlive it.
   Runner(HostOptions hosts, const service::Services& services, env::StrandPool& pool,
          StatusBoard& board)
       : hosts_(std::move(hosts)),
@@ -36,8 +36,9 @@ class Runner {
   std::set<std::uint64_t> Running() const;
   // Ends the runs of mirrors that were removed or changed.
   void CancelOutdated();
-  // Ends all runs and waits for them. Later orders are ignored.
-  void Stop();
+  // Later orders are ignored.
+  void CancelAll();
+  void AwaitRuns();
 
  private:
   struct Active {

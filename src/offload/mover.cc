@@ -344,7 +344,7 @@ Result<archive::BucketCopy> Mover::StoreFromDisk(cluster::Repository& repository
           txn::KeepsLfsBytes(QUORATE_TRY(repository.transactions().LocalSnapshot()), file.id))) {
     return archive::BucketCopy();
   }
-  const Status repaired = repository.RepairLfsFile(file.id);
+  const Status repaired = repository.RepairLfsFile(file.id, place_.cancelled);
   stored = repaired ? writer_.Store(file, produce) : repaired.error();
   if (!is_damage(stored)) {
     return stored;

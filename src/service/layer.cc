@@ -30,7 +30,7 @@ struct ServiceLayer::Parts {
   const std::shared_ptr<Admission> admission = std::make_shared<Admission>(options, deps);
   UploadSpace lfs_space{[this] { return deps.node.repositories().SpareBytes(); }};
   std::atomic<bool> stopping = false;
-  FileVerifier lfs_verifier{deps.lfs_hashes, deps.lfs_waits, stopping};
+  FileVerifier lfs_verifier{deps.lfs_hashes, deps.lfs_waits};
   query::Caches query_caches;
   CommitQueues commit_queues{deps.clock, deps.metrics};
   std::unique_ptr<ViewCache> views;
@@ -92,6 +92,10 @@ const Services& ServiceLayer::services() const {
 
 void ServiceLayer::BeginStop() {
   parts_->stopping.store(true);
+}
+
+void ServiceLayer::GiveUp() {
+  parts_->lfs_verifier.GiveUp();
 }
 
 }  // namespace quorate::service

@@ -107,6 +107,8 @@ class ServiceLayer {
   const Services& services() const;
   // Jobs, and requests that wait for changes, end soon.
   void BeginStop();
+  // Downloads that wait for the hash or the repair of an LFS file fail soon.
+  void GiveUp();
 
  private:
   struct Parts;

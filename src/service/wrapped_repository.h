@@ -39,7 +39,9 @@ class WrappedRepository : public cluster::Repository {
   Status EraseRemoved(Lsn entry, cluster::Erasure erasure) override {
     return inner_->EraseRemoved(entry, erasure);
   }
-  Status RepairLfsFile(const Sha256Digest& id) override { return inner_->RepairLfsFile(id); }
+  Status RepairLfsFile(const Sha256Digest& id, const std::stop_token& cancelled) override {
+    return inner_->RepairLfsFile(id, cancelled);
+  }
   Status SpreadLfsFile(const Sha256Digest& id) override { return inner_->SpreadLfsFile(id); }
   std::stop_token closing() const override { return inner_->closing(); }
   cluster::ReplicaHolds& holds() override { return inner_->holds(); }

@@ -59,6 +59,12 @@ test_expect_success 'concurrent downloads of a damaged file share its repair' '
   curl --silent --fail --parallel --parallel-immediate --output "copy#1" "$(at $node)/info/lfs/objects/$(lfs_id w/large.bin)?[1-8]" &&
   for n in {1..8}; do cmp copy$n w/large.bin && rm copy$n || return 1; done && same "$(count_repairs)" $((before + 1))'
 
+test_expect_success 'an upload repairs a majority, also through a node that has not noticed the damage' '
+  for node in "${voters[@]}"; do eventually stored $node w/large.bin && damage "$(stored $node w/large.bin)" || return 1; done &&
+  is_intact() { cmp "$(stored $1 w/large.bin)" w/large.bin; } &&
+  same "$(lfs_put "$(at "${voters[0]}")" w/large.bin)" 200 && is_intact "${voters[0]}" && { is_intact "${voters[1]}" || is_intact "${voters[2]}"; } &&
+  for node in "${voters[@]}"; do eventually is_intact $node || return 1; done'
+
 test_expect_success 'a range has no damaged byte, also if the file has lost its checksums' '
   node=${voters[1]} && has_checksums() { python3 -c "import os, sys; sys.exit(not os.listxattr(sys.argv[1]))" "$(stored $node w/large.bin)"; } &&
   lacks_attributes() { ! python3 -c "import os; os.setxattr(\"got\", \"user.probe\", bytes(1))"; } &&

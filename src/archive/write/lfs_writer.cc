@@ -87,7 +87,8 @@ Result<bool> LfsWriter::Store(const Sha256Digest& id, const LfsCopy& copy) const
   Status sent = Send(id, copy);
   // The file may have moved to a bucket during the first attempt.
   if (!sent && sent.error().code() == Code::kCorruption && QUORATE_TRY(IsRecorded(id)) &&
-      (QUORATE_TRY(FindRecord(id)).is_in_bucket() || deps_.repository.RepairLfsFile(id))) {
+      (QUORATE_TRY(FindRecord(id)).is_in_bucket() ||
+       deps_.repository.RepairLfsFile(id, deps_.cancelled))) {
     sent = Send(id, copy);
   }
   if (!sent && QUORATE_TRY(IsRecorded(id))) {

@@ -48,7 +48,7 @@ Result<std::unique_ptr<objects::QuarantinedPack>> AdoptForFork(Repository& origi
   if (auto linked = lfs.Adopt(id, size)) {
     return linked;
   }
-  QUORATE_TRY(origin.RepairLfsFile(id));
+  QUORATE_TRY(origin.RepairLfsFile(id, fork.closing()));
   QUORATE_TRY(lfs.Copy(
       {.digest = id, .entry = {}, .kind = objects::PackKind::kLfsFile},
       [&](std::uint64_t offset) { return origin.objects().lfs().Read(id, offset, 1 << 20); }));

@@ -270,11 +270,11 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
                    std::vector<internal::TransferFile> files);
   // Returns a transfer that is cancelled when the partition stops.
   // REQUIRES: the partition has links.
-  Transfer NewTransfer(TransferSource source) const;
+  Transfer NewTransfer(TransferSource source, std::stop_token cancelled = {}) const;
   // Copies the part of an LFS file that `node` has received so far. Does nothing if another thread copies it. Blocks.
   Status TakeArrivingLfsFile(NodeId node, const Sha256Digest& id);
   // Implements Repository::RepairLfsFile().
-  Status RepairLfsFile(const Sha256Digest& id);
+  Status RepairLfsFile(const Sha256Digest& id, const std::stop_token& cancelled);
   // Repairs an LFS file with the bytes that `read` gets from `node`. Returns kCorruption if those
   // bytes do not hash to `id`. Blocks.
   Status ReplaceLfsFile(const Sha256Digest& id, NodeId node, const objects::ReadLfsPiece& read);

@@ -468,8 +468,11 @@ void Partition::EndFetch(const Sha256Digest& digest) {
   fetched_.NotifyAll();
 }
 
-Transfer Partition::NewTransfer(TransferSource source) const {
-  return Transfer(source, *options_.links, *stores_->windows, env::OnStop(stopping()));
+Transfer Partition::NewTransfer(TransferSource source, std::stop_token cancelled) const {
+  return Transfer(source, *options_.links, *stores_->windows,
+                  [stopping = stopping(), cancelled = std::move(cancelled)] {
+                    return stopping.stop_requested() || cancelled.stop_requested();
+                  });
 }
 
 void Partition::PostWithObjects(Callback<const objects::ObjectStore*> task) {

@@ -88,7 +88,12 @@ Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
   return copied;
 }
 
-Status Partition::RepairLfsFile(const Sha256Digest& id) {
+Status Partition::RepairLfsFile(const Sha256Digest& id, const std::stop_token& cancelled) {
+  std::stop_source ended;
+  const auto end = [&ended] { ended.request_stop(); };
+  const std::stop_callback by_caller(cancelled, end);
+  const std::stop_callback by_stop(stopping(), end);
+  const Error stopped(Code::kUnavailable, "the repair of an LFS file was stopped; try again");
   const Error moved(Code::kUnavailable, "the LFS file has moved to the bucket; try again");
   if (IsInBucketNow(id, *transactions_)) {
     return moved;
@@ -99,7 +104,7 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
   const auto link = [&]() -> Result<bool> {
     const objects::LfsStore::Hold hold = objects_->lfs().HoldOne(id);
     return KeepsBytesNow(id, *transactions_) &&
-           QUORATE_TRY(objects_->lfs().RepairFrom(options_.list_relatives(), id, stopping(),
+           QUORATE_TRY(objects_->lfs().RepairFrom(options_.list_relatives(), id, ended.get_token(),
                                                   [&] { return CheckSpaceToCopy(file); }));
   };
   BeginFetch(id, /*waits=*/true);
@@ -110,8 +115,8 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
     LogRepair(env_.logger, options_.id, id, NodeOf(replica_));
     return Ok();
   }
-  if (stopping().stop_requested()) {
-    return Error(Code::kUnavailable, "the repository is being closed");
+  if (ended.stop_requested()) {
+    return stopped;
   }
   const txn::TransactionManager::Members members = transactions_->members();
   const auto report = [&](Error failure) {
@@ -124,7 +129,7 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
   // A file that this node cannot store is not lost.
   Status stored = linked ? Ok() : Status(linked.error());
   for (const NodeId node : NodesBut(NodeOf(replica_), members.voters, members.learners)) {
-    Transfer transfer = NewTransfer(SourceOfParts(node, options_.id));
+    Transfer transfer = NewTransfer(SourceOfParts(node, options_.id), cancelled);
     bool delivers = false;
     const auto read = [&](std::uint64_t offset) {
       Result<std::string> piece = ReadPiece(transfer, file, objects::PackPart::kLfsFile, offset);
@@ -134,6 +139,9 @@ Status Partition::RepairLfsFile(const Sha256Digest& id) {
     const Status replaced = ReplaceLfsFile(id, node, read);
     if (replaced) {
       return Ok();
+    }
+    if (ended.stop_requested()) {
+      return stopped;
     }
     const Code code = replaced.error().code();
     if (code == Code::kResourceExhausted || env::IsShortage(replaced)) {
@@ -162,7 +170,8 @@ Status Partition::EnsureLfsFile(const Sha256Digest& id, const std::stop_token& c
                : Ok();
   };
   Status checked = objects_->lfs().Check(id, proceed);
-  checked = !checked && checked.error().code() == Code::kCorruption ? RepairLfsFile(id) : checked;
+  checked = !checked && checked.error().code() == Code::kCorruption ? RepairLfsFile(id, cancelled)
+                                                                    : checked;
   return IsInBucketNow(id, *transactions_) ? Ok() : checked;
 }
 

@@ -102,7 +102,9 @@ class Repositories::OpenRepository final : public Repository, public Tickets {
   Status EraseRemoved(Lsn entry, Erasure erasure) override {
     return partition_->EraseRemoved(entry, erasure);
   }
-  Status RepairLfsFile(const Sha256Digest& id) override { return partition_->RepairLfsFile(id); }
+  Status RepairLfsFile(const Sha256Digest& id, const std::stop_token& cancelled) override {
+    return partition_->RepairLfsFile(id, cancelled);
+  }
   Status SpreadLfsFile(const Sha256Digest& id) override { return partition_->SpreadLfsFile(id); }
   std::stop_token closing() const override { return partition_->stopping(); }
   ReplicaHolds& holds() override { return holds_; }

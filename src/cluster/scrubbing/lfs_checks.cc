@@ -74,7 +74,8 @@ Status CheckLfsFiles(Repository& repository, const CheckOptions& options,
                        QUORATE_TRY(repository.transactions().LocalSnapshot()), ids[i]))) {
       continue;
     }
-    const Status repaired = repository.RepairLfsFile(ids[i]);
+    const Status repaired = repository.RepairLfsFile(ids[i], options.cancelled);
+    QUORATE_TRY(proceed(0));
     if (env::IsShortage(repaired)) {
       return repaired.error();
     }

@@ -342,7 +342,14 @@ Status Server::StartServices() {
                                                      .lfs_waits = executor_[Tasks::kLfsWaits],
                                                      .provider = provider_ ? &*provider_ : nullptr,
                                                      .lfs_bucket = lfs_bucket_.get()}));
-  OnStop("services", [this] { layer_.reset(); });  // Frees the caches while the workers still run.
+  OnStop("services", [this] {
+    layer_->GiveUp();
+    if (mirrors_) {
+      mirrors_->Stop();
+      executor_.Stop({Tasks::kMirrors});
+    }
+    layer_.reset();  // Frees the caches while the workers still run.
+  });
   return Ok();
 }
 
@@ -482,11 +489,8 @@ void Server::StartMirrors() {
           .resolve = ResolveAllNow},
       layer_->services(), executor_[Tasks::kMirrors]);
   mirrors.Start();
-  OnStop("mirrors", [this, &mirrors] {
-    layer_->BeginStop();  // A mirror may wait for the hash of a large LFS file.
-    mirrors.Stop();
-    executor_.Stop({Tasks::kMirrors});
-  });
+  // A run may share the hash or the repair of a large LFS file with a request, so "services" waits for the runs.
+  OnStop("mirrors", [&mirrors] { mirrors.BeginStop(); });
 }
 
 archive::RestoreTestRunner Server::NewRestoreTestRunner(std::string_view purpose) {

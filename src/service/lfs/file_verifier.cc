@@ -55,7 +55,7 @@ bool FileVerifier::FinishWithoutHash(const std::string& path) {
 }
 
 Result<std::string> FileVerifier::Repair(const Request& request) {
-  QUORATE_TRY(request.repair());
+  QUORATE_TRY(request.repair(given_up_.get_token()));
   std::string written = FindTrustedChecksums(request.store.PathOf(request.id));
   return written.empty() ? Hash(request) : std::move(written);
 }
@@ -63,8 +63,9 @@ Result<std::string> FileVerifier::Repair(const Request& request) {
 Result<std::string> FileVerifier::Hash(const Request& request) {
   const std::string path = request.store.PathOf(request.id);
   const auto proceed = [&](std::size_t) {
-    return stopping_ || request.closing.stop_requested()
-               ? Status(Error(Code::kUnavailable, "the repository is being closed; try again"))
+    return given_up_.stop_requested() || request.closing.stop_requested()
+               ? Status(
+                     Error(Code::kUnavailable, "the check of an LFS file was stopped; try again"))
                : Ok();
   };
   std::string checksums = QUORATE_TRY(request.store.Checksum(request.id, proceed));

@@ -5,7 +5,6 @@
 // and its repair. The limit of downloads bounds the waiters.
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <map>
 #include <stop_token>
@@ -30,18 +29,20 @@ class FileVerifier {
     Sha256Digest id;
     Reason reason;
     std::stop_token closing;
-    std::function<Status()> repair;  // Blocks.
+    std::function<Status(const std::stop_token& cancelled)> repair;  // Blocks.
   };
 
-  // The references outlive this object. `stopping` ends all hashes.
-  FileVerifier(env::StrandPool& hashes, env::StrandPool& repairs, const std::atomic<bool>& stopping)
-      : hashes_(hashes), repairs_(repairs), stopping_(stopping) {}
+  // The references outlive this object.
+  FileVerifier(env::StrandPool& hashes, env::StrandPool& repairs)
+      : hashes_(hashes), repairs_(repairs) {}
 
   // Returns an empty string if the file has no checksums yet. Blocks.
   std::string FindChecksums(const std::string& path);
   // Hashes the file, repairs it if it is missing or damaged, and passes its checksums to `done`, on any thread. Fails like
-  // the repair, or with kUnavailable if the node stops or the replica closes.
+  // the repair, or with kUnavailable after GiveUp() or if the replica closes.
   void Verify(Request request, Callback<Result<std::string>> done);
+  // Ends all hashes and repairs, also later ones.
+  void GiveUp() { given_up_.request_stop(); }
 
  private:
   struct Waiters {
@@ -59,7 +60,7 @@ class FileVerifier {
 
   env::StrandPool& hashes_;
   env::StrandPool& repairs_;
-  const std::atomic<bool>& stopping_;
+  std::stop_source given_up_;
   // The checksums that the file system has not stored, by the path of the file.
   objects::LruMap<std::string, std::string> unstored_{4 << 20};
   Mutex mutex_;

@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <atomic>
 #include <filesystem>
 #include <stop_token>
 #include <string>
@@ -24,7 +23,10 @@ class FileVerifierTest : public ::testing::Test {
     ASSERT_TRUE(files_.WriteFile(path_, bytes_));
   }
   void Ask(FileVerifier::Reason reason = FileVerifier::Reason::kDoubt) {
-    const auto repair = [this] {
+    const auto repair = [this](const std::stop_token& cancelled) -> Status {
+      if (cancelled.stop_requested()) {
+        return Error(Code::kUnavailable, "stopped");
+      }
       ++repairs_;
       return has_source_ ? files_.WriteFile(path_, bytes_) : Error(Code::kCorruption, "lost");
     };
@@ -43,8 +45,7 @@ class FileVerifierTest : public ::testing::Test {
   env::ManualEnv env_;
   objects::LfsStore store_{folder_.path(), files_, env_, 0};
   const std::string path_ = store_.PathOf(Sha256(bytes_));
-  std::atomic<bool> stopping_ = false;
-  FileVerifier verifier_{env_, env_, stopping_};
+  FileVerifier verifier_{env_, env_};
   bool has_source_ = true;
   int repairs_ = 0;
   std::stop_source closing_;
@@ -129,9 +130,19 @@ TEST_F(FileVerifierTest, AClosingReplicaEndsTheHash) {
 
 TEST_F(FileVerifierTest, AStoppingNodeEndsTheHash) {
   Ask();
-  stopping_ = true;
+  verifier_.GiveUp();
   env_.RunUntilIdle();
   EXPECT_EQ(answers_.at(0).error().code(), Code::kUnavailable);
+}
+
+TEST_F(FileVerifierTest, AStoppingNodeEndsTheRepair) {
+  ASSERT_TRUE(files_.WriteAt(path_, 5, "y"));
+  Ask();
+  EXPECT_TRUE(env_.RunOne());
+  verifier_.GiveUp();
+  env_.RunUntilIdle();
+  EXPECT_EQ(answers_.at(0).error().code(), Code::kUnavailable);
+  EXPECT_EQ(repairs_, 0);
 }
 
 }  // namespace

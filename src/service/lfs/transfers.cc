@@ -155,32 +155,32 @@ class LfsIntake {
     return Ok();
   }
 
-  // Blocks. A file that has a record gets no entry, so only the mark of its loss makes the bytes reach the replicas.
-  // Another node may have found the damage. A large file is not hashed for that, because it is replaced anyway.
-  Status NoteLoss() {
+  // Blocks. Another node may have found the damage. Only the mark of its loss makes a small file replace the stored one.
+  // A large file is not hashed, because it is replaced anyway.
+  void NoteLoss(const txn::LfsFile& file) {
     constexpr std::uint64_t kInlineBytesMax = 8 << 20;  // The most that the setting allows.
-    const txn::Snapshot snapshot = QUORATE_TRY(repository_.transactions().LocalSnapshot());
-    const std::optional<txn::LfsFile> file = QUORATE_TRY(txn::FindLfsFile(snapshot, upload_.id));
     objects::LfsStore& lfs = repository_.objects().lfs();
-    if (file && !file->is_in_bucket() &&
-        (!HasLfsBytes(services_, repository_, file->id, file->size) ||
-         (file->size <= kInlineBytesMax &&
-          !lfs.Check(file->id, [](std::size_t) { return Ok(); })))) {
-      lfs.NoteLost(file->id);
+    if (!HasLfsBytes(services_, repository_, file.id, file.size) ||
+        (file.size <= kInlineBytesMax && !lfs.Check(file.id, [](std::size_t) { return Ok(); }))) {
+      lfs.NoteLost(file.id);
     }
-    return Ok();
   }
 
-  // Blocks.
+  // Blocks. A file that has a record gets no entry, and the copies of the other replicas may be damaged.
   Status Commit(const std::string& actor) {
-    QUORATE_TRY(NoteLoss());
-    const bool was_lost = repository_.objects().lfs().IsLost(upload_.id);
+    const std::optional<txn::LfsFile> recorded = QUORATE_TRY(
+        txn::FindLfsFile(QUORATE_TRY(repository_.transactions().LocalSnapshot()), upload_.id));
+    const bool is_on_disks = recorded && !recorded->is_in_bucket();
+    if (is_on_disks) {
+      NoteLoss(*recorded);
+    }
+    const bool spreads = is_on_disks || repository_.objects().lfs().IsLost(upload_.id);
     std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
     files.push_back(QUORATE_TRY(receiver_->Finish()));
     QUORATE_TRY(
         txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files), actor,
                             services_.deps.node.wall_clock().corrected().WallUnix().count()));
-    return was_lost ? repository_.SpreadLfsFile(upload_.id) : Ok();
+    return spreads ? repository_.SpreadLfsFile(upload_.id) : Ok();
   }
 
   const Services& services_;
@@ -322,15 +322,17 @@ Awaitable<Result<LfsDownload>> LfsDownload::Open(const Services& services,
 
 Awaitable<Result<std::string>> LfsDownload::Read(std::uint64_t offset, std::uint64_t end) {
   Result<std::string> piece = co_await ReadOnce(offset, end);
-  if (piece || piece.error().code() != Code::kCorruption) {
-    co_return piece;
-  }
-  // Only the id decides between damaged bytes and missing or damaged checksums.
-  const Status verified = co_await Verify();
-  if (!verified) {
-    co_return verified.error();
-  }
-  if (offset == 0 || !missed_damage_) {
+  // Only the id decides between damaged bytes and missing or damaged checksums. The first hash may have passed the place
+  // before it was damaged.
+  for (int hashes = 0; hashes < 2 && !piece && piece.error().code() == Code::kCorruption;
+       ++hashes) {
+    const Status verified = co_await Verify();
+    if (!verified) {
+      co_return verified.error();
+    }
+    if (offset > 0 && missed_damage_) {
+      break;
+    }
     piece = co_await ReadOnce(offset, end);
   }
   co_return piece;
@@ -378,7 +380,10 @@ Awaitable<Status> LfsDownload::Verify() {
            .id = id_,
            .reason = std::exchange(lacks_checksums_, false) ? kNoChecksums : kDoubt,
            .closing = repository_.closing(),
-           .repair = [this] { return repository_.RepairLfsFile(id_); }},
+           .repair =
+               [this](const std::stop_token& cancelled) {
+                 return repository_.RepairLfsFile(id_, cancelled);
+               }},
           std::move(done));
     };
     Result<std::string> checksums = co_await net::AwaitCallback<Result<std::string>>(start);

@@ -56,7 +56,7 @@ class Repository {
   //   kUnavailable        `cancelled` or closing() was requested
   virtual Status RepairLfsFile(const Sha256Digest& id, const std::stop_token& cancelled) = 0;
   // Has the other replicas hash their copies of an LFS file and repair them. Call it after an
-  // upload of a file that has a record. Returns Ok once a majority has the file
+  // upload has brought a lost file back to this replica. Returns Ok once a majority has the file
   // intact, and the file then no longer counts as lost. After kUnavailable, the client should
   // upload it again. Blocks.
   virtual Status SpreadLfsFile(const Sha256Digest& id) = 0;

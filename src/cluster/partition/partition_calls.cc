@@ -14,6 +14,7 @@
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/transfer/pack_parts.h"
 #include "proto/cluster.pb.h"
+#include "txn/purge_list.h"
 
 namespace quorate::cluster {
 namespace {
@@ -59,9 +60,14 @@ Result<std::string> CopyLfsFiles(const PartitionRegistry& registry, const Call& 
   const auto partition = QUORATE_TRY(FindWithObjects(registry, files->partition));
   for (const std::string& raw : files->digests) {
     const Sha256Digest digest = QUORATE_TRY(ParseRawDigest(raw));
-    QUORATE_TRY(call.method == internal::kRepairLfsFiles
-                    ? partition->EnsureLfsFile(digest)
-                    : partition->TakeArrivingLfsFile(call.from, digest));
+    if (call.method != internal::kRepairLfsFiles) {
+      QUORATE_TRY(partition->TakeArrivingLfsFile(call.from, digest));
+      continue;
+    }
+    // A late call must not bring purged bytes back from a replica that has yet to erase them.
+    const txn::Snapshot snapshot = QUORATE_TRY(partition->transactions().LocalSnapshot());
+    QUORATE_TRY(txn::CheckBringsNoPurged(snapshot, digest));
+    QUORATE_TRY(partition->EnsureLfsFile(digest));
   }
   return std::string();
 }

@@ -177,9 +177,10 @@ Status Partition::EnsureLfsFile(const Sha256Digest& id, const std::stop_token& c
 
 Status Partition::SpreadLfsFile(const Sha256Digest& id) {
   if (link_ != nullptr) {
-    const auto shared =
-        env::Await<Status>({.cancelled = env::OnStop(end_repack_.get_token())},
-                           [&](auto done) { link_->ShareRepaired(id, std::move(done)); });
+    const auto shared = env::Await<Status>(
+        {.cancelled =
+             [this] { return end_repack_.stop_requested() || options_.give_up.stop_requested(); }},
+        [&](auto done) { link_->ShareRepaired(id, std::move(done)); });
     if (!shared) {
       return Error(Code::kUnavailable, "the repository is being closed");
     }

@@ -155,32 +155,38 @@ class LfsIntake {
     return Ok();
   }
 
-  // Blocks. Another node may have found the damage. Only the mark of its loss makes a small file replace the stored one.
-  // A large file is not hashed, because it is replaced anyway.
-  void NoteLoss(const txn::LfsFile& file) {
-    constexpr std::uint64_t kInlineBytesMax = 8 << 20;  // The most that the setting allows.
+  // Blocks. A file that has a record gets no entry, so only the mark of its loss makes the bytes reach the replicas.
+  // Another node may have found the damage.
+  Status NoteLoss() {
+    const std::optional<txn::LfsFile> file = QUORATE_TRY(
+        txn::FindLfsFile(QUORATE_TRY(repository_.transactions().LocalSnapshot()), upload_.id));
     objects::LfsStore& lfs = repository_.objects().lfs();
-    if (!HasLfsBytes(services_, repository_, file.id, file.size) ||
-        (file.size <= kInlineBytesMax && !lfs.Check(file.id, [](std::size_t) { return Ok(); }))) {
-      lfs.NoteLost(file.id);
+    if (!file || file->is_in_bucket() || lfs.IsLost(file->id)) {
+      return Ok();
     }
+    if (HasLfsBytes(services_, repository_, file->id, file->size)) {
+      const auto proceed = [this](std::size_t) {
+        return services_.lfs_verifier.CheckMayHash(repository_.closing());
+      };
+      const Status checked = lfs.Check(file->id, proceed);
+      if (checked || checked.error().code() != Code::kCorruption) {
+        return checked;
+      }
+    }
+    lfs.NoteLost(file->id);
+    return Ok();
   }
 
-  // Blocks. A file that has a record gets no entry, and the copies of the other replicas may be damaged.
+  // Blocks.
   Status Commit(const std::string& actor) {
-    const std::optional<txn::LfsFile> recorded = QUORATE_TRY(
-        txn::FindLfsFile(QUORATE_TRY(repository_.transactions().LocalSnapshot()), upload_.id));
-    const bool is_on_disks = recorded && !recorded->is_in_bucket();
-    if (is_on_disks) {
-      NoteLoss(*recorded);
-    }
-    const bool spreads = is_on_disks || repository_.objects().lfs().IsLost(upload_.id);
+    QUORATE_TRY(NoteLoss());
+    const bool was_lost = repository_.objects().lfs().IsLost(upload_.id);
     std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
     files.push_back(QUORATE_TRY(receiver_->Finish()));
     QUORATE_TRY(
         txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files), actor,
                             services_.deps.node.wall_clock().corrected().WallUnix().count()));
-    return spreads ? repository_.SpreadLfsFile(upload_.id) : Ok();
+    return was_lost ? repository_.SpreadLfsFile(upload_.id) : Ok();
   }
 
   const Services& services_;

@@ -23,7 +23,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 # The last release, or a later commit on which this check has passed. Files that are as this commit has them are left to `tools/lint --tidy`.
-BASE = "aaf1483db09da0abecd56e24006bf1ef5584d9c7"
+BASE = "392c5129b50f8f03ca8dafbc9410445e4e083ca2"
 TIDY = "clang-tidy-22"
 CPP_FILES = ["*.h", "*.cc", ":!engine"]
 STAMP_DAYS = 30

@@ -22,6 +22,7 @@
 #include "cluster/testing/rot.h"
 #include "env/device_error.h"
 #include "env/testing/file_system_wrapper.h"
+#include "env/wait.h"
 #include "git/object/lfs_pointer.h"
 #include "objects/lfs_store.h"
 #include "txn/blocking.h"
@@ -225,6 +226,72 @@ TEST_F(ClusterLfsTest, AFileIsNotLostBecauseItsRepairWasStopped) {
   ASSERT_FALSE(repaired);
   EXPECT_EQ(repaired.error().code(), Code::kUnavailable);
   EXPECT_FALSE(repository->objects().lfs().IsLost(Sha256(bytes)));
+}
+
+class StalledLfsCopies final : public env::FileSystemWrapper {
+ public:
+  using FileSystemWrapper::FileSystemWrapper;
+
+  Status Sync(const std::string& path) override {
+    if (path.contains("/incoming/lfs-")) {
+      stalled.Set();
+      released.Wait();
+    }
+    return below().Sync(path);
+  }
+
+  env::Event stalled;
+  env::Event released;
+};
+
+TEST_F(ClusterLfsTest, AStoppedRepairDoesNotWaitForAnotherCopyOfItsFile) {
+  configure_ = [](NodeOptions& options) { options.scrub_interval = {}; };
+  Replicate("art");
+  const std::string bytes = Content(0);
+  ASSERT_TRUE(Upload(0, bytes));
+  ASSERT_TRUE(Serves(1, bytes) && Serves(2, bytes));
+  Stop(2);
+  World& world = Prepare(2);
+  StalledLfsCopies disk(world.files);
+  world.node = Node::Open(world.options, world.EnvWith(disk, launcher_, world.logger)).value();
+  ASSERT_TRUE(Eventually([&] { return Serves(2, bytes); }));
+  std::shared_ptr<Repository> repository = Open(world, "art");
+  std::filesystem::remove(PathOf(2, bytes));
+  std::thread other([&] { EXPECT_TRUE(repository->RepairLfsFile(Sha256(bytes), {})); });
+  disk.stalled.Wait();
+  std::stop_source cancelled;
+  std::thread stopper([&] {
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    cancelled.request_stop();
+  });
+
+  const Status repaired = repository->RepairLfsFile(Sha256(bytes), cancelled.get_token());
+
+  EXPECT_TRUE(!repaired && repaired.error().code() == Code::kUnavailable);
+  disk.released.Set();
+  stopper.join();
+  other.join();
+  repository.reset();
+  Stop(2);
+}
+
+TEST_F(ClusterLfsTest, ARepairBringsNoPurgedFileBackFromANodeThatStillHasIt) {
+  Replicate("art");
+  const std::string bytes = Content(0);
+  const Sha256Digest id = Sha256(bytes);
+  ASSERT_TRUE(Upload(0, bytes));
+  ASSERT_TRUE(Serves(1, bytes) && Serves(2, bytes));
+  const std::shared_ptr<Repository> repository = Open(*nodes_[0], "art");
+  ASSERT_TRUE(nodes_[0]->node->maintenance().Purge(
+      *repository, {*git::ObjectId::FromHex(git::ObjectFormat::kSha256, id.ToHex())}, {},
+      [](std::string_view) {}));
+  std::filesystem::create_directories(std::filesystem::path(PathOf(1, bytes)).parent_path());
+  std::ofstream(PathOf(1, bytes)) << bytes;
+
+  EXPECT_FALSE(repository->RepairLfsFile(id, {}));
+
+  EXPECT_FALSE(std::filesystem::exists(PathOf(0, bytes)));
+  EXPECT_FALSE(repository->objects().lfs().IsLost(id));
 }
 
 TEST_F(ClusterLfsTest, ACheckAndAPurgeSayThatARepairDoesNotFit) {

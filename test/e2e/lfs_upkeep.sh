@@ -110,6 +110,12 @@ test_expect_success 'an upload replaces a small file whose damage the node has n
   curl --silent --fail --upload-file tiny.bin "$url/art.git/info/lfs/objects/$(id_of tiny.bin)" && is_mended tiny.bin &&
   serves art tiny.bin'
 
+test_expect_success 'an upload to the node with the only intact copy repairs the others' '
+  for file in tiny.bin dropped.bin; do
+    eventually is_unsuspected && for copy in $(stored $file | sed 1d); do damage "$copy" || return 1; done &&
+      curl --silent --fail --upload-file $file "$url/art.git/info/lfs/objects/$(id_of $file)" && is_mended $file || return 1
+  done'
+
 test_expect_success 'a purge gives up a needed file only if no node has it' '
   add lost.bin 300000 && git -C w lfs push --object-id origin "$(id_of lost.bin)" && git -C w push -q --no-verify origin main &&
   eventually has_copies lost.bin 3 && rm $(stored lost.bin | sed 3d) &&

@@ -37,6 +37,7 @@
 #include "cluster/partition/partition_registry.h"
 #include "consensus/conf_state.h"
 #include "consensus/raw_node.h"
+#include "env/wait.h"
 #include "log/log_manager.h"
 #include "objects/lfs_store.h"
 #include "objects/object_store.h"
@@ -277,7 +278,8 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   Status RepairLfsFile(const Sha256Digest& id, const std::stop_token& cancelled);
   // Repairs an LFS file with the bytes that `read` gets from `node`. Returns kCorruption if those
   // bytes do not hash to `id`. Blocks.
-  Status ReplaceLfsFile(const Sha256Digest& id, NodeId node, const objects::ReadLfsPiece& read);
+  Status ReplaceLfsFile(const Sha256Digest& id, NodeId node, const objects::ReadLfsPiece& read,
+                        const std::stop_token& cancelled = {});
   // Hashes the file, and repairs it unless it is intact. Blocks.
   Status EnsureLfsFile(const Sha256Digest& id, const std::stop_token& cancelled = {});
   // Implements Repository::SpreadLfsFile().
@@ -340,7 +342,7 @@ class Partition final : public std::enable_shared_from_this<Partition>, private 
   T AskGroup(Ask ask, T closed);
   void FetchForLog(ReplicaId leader, const std::vector<objects::NamedPack>& packs, env::Task step);
   Status TakeIntactPacks(NodeId first, const std::vector<objects::NamedPack>& packs);
-  bool BeginFetch(const Sha256Digest& digest, bool waits);
+  bool BeginFetch(const Sha256Digest& digest, const env::Cancelled& gives_up = {});
   void EndFetch(const Sha256Digest& digest);
   void PostWithObjects(Callback<const objects::ObjectStore*> task);
   Status CheckSpaceToCopy(const objects::NamedPack& pack) const;

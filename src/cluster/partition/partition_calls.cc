@@ -14,7 +14,8 @@
 #include "cluster/rpc/wait_for_call.h"
 #include "cluster/transfer/pack_parts.h"
 #include "proto/cluster.pb.h"
-#include "txn/purge_list.h"
+#include "txn/blocking.h"
+#include "txn/lfs_records.h"
 
 namespace quorate::cluster {
 namespace {
@@ -51,6 +52,15 @@ Result<std::string> TakePacks(const PartitionRegistry& registry, const Call& cal
   return EmptyResponse(partition->TakePacks(call.from, packs, std::move(order->files)));
 }
 
+// A file that this replica has yet to hear of would seem lost.
+Status AwaitLfsRecord(txn::TransactionManager& transactions, const Sha256Digest& id) {
+  if (QUORATE_TRY(txn::FindLfsFile(QUORATE_TRY(transactions.LocalSnapshot()), id)) ||
+      QUORATE_TRY(txn::FindLfsFile(QUORATE_TRY(txn::AwaitSnapshot(transactions)), id))) {
+    return Ok();
+  }
+  return Error(Code::kNotFound, "the repository no longer has the LFS file");
+}
+
 // Answers kTakeArrivingLfsFiles and kRepairLfsFiles.
 Result<std::string> CopyLfsFiles(const PartitionRegistry& registry, const Call& call) {
   const auto files = DecodeFields<internal::TakePacksRequest>(call.request);
@@ -64,9 +74,7 @@ Result<std::string> CopyLfsFiles(const PartitionRegistry& registry, const Call& 
       QUORATE_TRY(partition->TakeArrivingLfsFile(call.from, digest));
       continue;
     }
-    // A late call must not bring purged bytes back from a replica that has yet to erase them.
-    const txn::Snapshot snapshot = QUORATE_TRY(partition->transactions().LocalSnapshot());
-    QUORATE_TRY(txn::CheckBringsNoPurged(snapshot, digest));
+    QUORATE_TRY(AwaitLfsRecord(partition->transactions(), digest));
     QUORATE_TRY(partition->EnsureLfsFile(digest));
   }
   return std::string();

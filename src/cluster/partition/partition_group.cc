@@ -436,7 +436,7 @@ Status Partition::TakePacks(NodeId node, const std::vector<objects::NamedPack>& 
   Transfer transfer = NewTransfer(SourceOfParts(node, options_.id));
   transfer.Expect(std::move(files));
   for (const objects::NamedPack& pack : packs) {
-    BeginFetch(pack.digest, /*waits=*/true);
+    BeginFetch(pack.digest);
     const Status fetched =
         objects_->CopySidePack(pack, [&](objects::PackPart part, std::uint64_t offset) {
           return ReadPiece(transfer, pack, part, offset);
@@ -453,11 +453,12 @@ Status Partition::TakePacks(NodeId node, const std::vector<objects::NamedPack>& 
   return Ok();
 }
 
-// One thread at a time copies a pack. False: another one does, and the caller does not wait for it.
-bool Partition::BeginFetch(const Sha256Digest& digest, bool waits) {
+// One thread at a time copies a pack. False: another one does, and the caller has given up waiting for it.
+bool Partition::BeginFetch(const Sha256Digest& digest, const env::Cancelled& gives_up) {
+  constexpr std::chrono::milliseconds kLookEvery(100);
   const MutexLock lock(fetching_mutex_);
-  while (waits && fetching_.contains(digest)) {
-    fetched_.Wait(fetching_mutex_);
+  while (fetching_.contains(digest) && !(gives_up && gives_up())) {
+    fetched_.WaitUntil(fetching_mutex_, std::chrono::steady_clock::now() + kLookEvery);
   }
   return fetching_.insert(digest).second;
 }

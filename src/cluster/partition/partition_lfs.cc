@@ -19,6 +19,7 @@
 #include "objects/lfs_doubt.h"
 #include "objects/lfs_store.h"
 #include "txn/lfs_records.h"
+#include "txn/purge_list.h"
 
 namespace quorate::cluster {
 namespace {
@@ -47,12 +48,21 @@ bool KeepsBytesNow(const Sha256Digest& id, txn::TransactionManager& transactions
   return keeps && *keeps;
 }
 
+Status CheckNotPurged(const Sha256Digest& id, txn::TransactionManager& transactions) {
+  const Result<txn::Snapshot> now = transactions.LocalSnapshot();
+  return now ? txn::CheckBringsNoPurged(*now, id) : Ok();
+}
+
+Error RepairStopped() {
+  return Error(Code::kUnavailable, "the repair of an LFS file was stopped; try again");
+}
+
 }  // namespace
 
 Status Partition::TakeArrivingLfsFile(NodeId node, const Sha256Digest& id) {
   // Then the thread serves other files. The next call continues.
   constexpr std::uint64_t kTurnBytes = 64 << 20;
-  if (!BeginFetch(id, /*waits=*/false)) {
+  if (!BeginFetch(id, /*gives_up=*/[] { return true; })) {
     return Ok();
   }
   const objects::NamedPack file{.digest = id, .entry = {}, .kind = objects::PackKind::kLfsFile};
@@ -77,9 +87,18 @@ Status Partition::TakeArrivingLfsFile(NodeId node, const Sha256Digest& id) {
 }
 
 Status Partition::ReplaceLfsFile(const Sha256Digest& id, NodeId node,
-                                 const objects::ReadLfsPiece& read) {
-  BeginFetch(id, /*waits=*/true);
-  Status copied = objects_->lfs().Copy(RecordedLfsFile(id, *transactions_), read);
+                                 const objects::ReadLfsPiece& read,
+                                 const std::stop_token& cancelled) {
+  if (!BeginFetch(id, env::OnStop(cancelled))) {
+    return RepairStopped();
+  }
+  // A purge may begin at any time, and the other node may erase its bytes after this one.
+  const auto read_unless_purged = [&](std::uint64_t offset) -> Result<std::string> {
+    std::string piece = QUORATE_TRY(read(offset));
+    QUORATE_TRY(CheckNotPurged(id, *transactions_));
+    return piece;
+  };
+  Status copied = objects_->lfs().Copy(RecordedLfsFile(id, *transactions_), read_unless_purged);
   EndFetch(id);
   if (copied) {
     Report(Finding::kRepairedLfsFile);
@@ -93,7 +112,6 @@ Status Partition::RepairLfsFile(const Sha256Digest& id, const std::stop_token& c
   const auto end = [&ended] { ended.request_stop(); };
   const std::stop_callback by_caller(cancelled, end);
   const std::stop_callback by_stop(stopping(), end);
-  const Error stopped(Code::kUnavailable, "the repair of an LFS file was stopped; try again");
   const Error moved(Code::kUnavailable, "the LFS file has moved to the bucket; try again");
   if (IsInBucketNow(id, *transactions_)) {
     return moved;
@@ -107,7 +125,9 @@ Status Partition::RepairLfsFile(const Sha256Digest& id, const std::stop_token& c
            QUORATE_TRY(objects_->lfs().RepairFrom(options_.list_relatives(), id, ended.get_token(),
                                                   [&] { return CheckSpaceToCopy(file); }));
   };
-  BeginFetch(id, /*waits=*/true);
+  if (!BeginFetch(id, env::OnStop(ended.get_token()))) {
+    return RepairStopped();
+  }
   const Result<bool> linked = link();
   EndFetch(id);
   if (linked && *linked) {
@@ -116,7 +136,7 @@ Status Partition::RepairLfsFile(const Sha256Digest& id, const std::stop_token& c
     return Ok();
   }
   if (ended.stop_requested()) {
-    return stopped;
+    return RepairStopped();
   }
   const txn::TransactionManager::Members members = transactions_->members();
   const auto report = [&](Error failure) {
@@ -136,13 +156,14 @@ Status Partition::RepairLfsFile(const Sha256Digest& id, const std::stop_token& c
       delivers = piece.has_value();
       return piece;
     };
-    const Status replaced = ReplaceLfsFile(id, node, read);
+    const Status replaced = ReplaceLfsFile(id, node, read, ended.get_token());
     if (replaced) {
       return Ok();
     }
     if (ended.stop_requested()) {
-      return stopped;
+      return RepairStopped();
     }
+    QUORATE_TRY(CheckNotPurged(id, *transactions_));
     const Code code = replaced.error().code();
     if (code == Code::kResourceExhausted || env::IsShortage(replaced)) {
       stored = replaced;

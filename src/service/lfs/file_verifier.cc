@@ -37,13 +37,6 @@ void FileVerifier::Verify(Request request, Callback<Result<std::string>> done) {
   });
 }
 
-Status FileVerifier::CheckMayHash(const std::stop_token& closing) const {
-  if (given_up_.stop_requested() || closing.stop_requested()) {
-    return Error(Code::kUnavailable, "the check of an LFS file was stopped; try again");
-  }
-  return Ok();
-}
-
 std::string FileVerifier::FindTrustedChecksums(const std::string& path) {
   return objects::IsLfsFileDoubted(path) ? std::string() : FindChecksums(path);
 }
@@ -69,7 +62,12 @@ Result<std::string> FileVerifier::Repair(const Request& request) {
 
 Result<std::string> FileVerifier::Hash(const Request& request) {
   const std::string path = request.store.PathOf(request.id);
-  const auto proceed = [&](std::size_t) { return CheckMayHash(request.closing); };
+  const auto proceed = [&](std::size_t) -> Status {
+    if (given_up_.stop_requested() || request.closing.stop_requested()) {
+      return Error(Code::kUnavailable, "the check of an LFS file was stopped; try again");
+    }
+    return Ok();
+  };
   std::string checksums = QUORATE_TRY(request.store.Checksum(request.id, proceed));
   if (objects::IsLfsFileDoubted(path)) {
     objects::TrustLfsFile(path);

@@ -43,8 +43,6 @@ class FileVerifier {
   void Verify(Request request, Callback<Result<std::string>> done);
   // Ends all hashes and repairs, also later ones.
   void GiveUp() { given_up_.request_stop(); }
-  // Fails with kUnavailable if a hash must end.
-  Status CheckMayHash(const std::stop_token& closing) const;
 
  private:
   struct Waiters {

@@ -155,38 +155,37 @@ class LfsIntake {
     return Ok();
   }
 
-  // Blocks. A file that has a record gets no entry, so only the mark of its loss makes the bytes reach the replicas.
-  // Another node may have found the damage.
-  Status NoteLoss() {
-    const std::optional<txn::LfsFile> file = QUORATE_TRY(
-        txn::FindLfsFile(QUORATE_TRY(repository_.transactions().LocalSnapshot()), upload_.id));
-    objects::LfsStore& lfs = repository_.objects().lfs();
-    if (!file || file->is_in_bucket() || lfs.IsLost(file->id)) {
-      return Ok();
-    }
-    if (HasLfsBytes(services_, repository_, file->id, file->size)) {
-      const auto proceed = [this](std::size_t) {
-        return services_.lfs_verifier.CheckMayHash(repository_.closing());
-      };
-      const Status checked = lfs.Check(file->id, proceed);
-      if (checked || checked.error().code() != Code::kCorruption) {
-        return checked;
-      }
-    }
-    lfs.NoteLost(file->id);
-    return Ok();
-  }
-
-  // Blocks.
+  // Blocks. A file that has a record gets no entry, so neither an entry nor its majority shows that the replicas have
+  // these bytes. Their copies may be damaged although this node's is intact.
   Status Commit(const std::string& actor) {
-    QUORATE_TRY(NoteLoss());
-    const bool was_lost = repository_.objects().lfs().IsLost(upload_.id);
+    objects::LfsStore& lfs = repository_.objects().lfs();
+    const std::optional<txn::LfsFile> known = QUORATE_TRY(
+        txn::FindLfsFile(QUORATE_TRY(repository_.transactions().LocalSnapshot()), upload_.id));
+    const bool is_repeated = known && !known->is_in_bucket();
+    if (is_repeated && !HasLfsBytes(services_, repository_, known->id, known->size)) {
+      lfs.NoteLost(known->id);  // Clients are asked for it until a majority has it.
+    }
+    const bool spreads = is_repeated || lfs.IsLost(upload_.id);
     std::vector<std::unique_ptr<objects::QuarantinedPack>> files;
     files.push_back(QUORATE_TRY(receiver_->Finish()));
+    if (const std::string& small = files.front()->record().inline_bytes;
+        is_repeated && !small.empty()) {
+      QUORATE_TRY(ReplaceCopy(small));
+    }
     QUORATE_TRY(
         txn::CommitLfsFiles(repository_.transactions(), repository_.id(), std::move(files), actor,
                             services_.deps.node.wall_clock().corrected().WallUnix().count()));
-    return was_lost ? repository_.SpreadLfsFile(upload_.id) : Ok();
+    return spreads ? repository_.SpreadLfsFile(upload_.id) : Ok();
+  }
+
+  // Blocks. The receiver has done this for a large file, but leaves a small one to its entry.
+  Status ReplaceCopy(const std::string& bytes) {
+    const objects::NamedPack file{.digest = upload_.id,
+                                  .entry = repository_.transactions().status().applied,
+                                  .kind = objects::PackKind::kLfsFile};
+    return repository_.objects().lfs().Copy(file, [&](std::uint64_t offset) -> Result<std::string> {
+      return bytes.substr(std::min<std::uint64_t>(offset, bytes.size()));
+    });
   }
 
   const Services& services_;

@@ -16,7 +16,6 @@ TEST(ThreadPoolTest, StrandRunsTasksInOrderOneAtATime) {
   ThreadPool pool({.name = "test", .threads = 4});
   const std::unique_ptr<Strand> strand = pool.NewStrand();
   std::vector<int> seen;  // Unsynchronised on purpose: the strand is what protects it.
-  std::latch done(1);
 
   for (int i = 0; i < 1000; ++i) {
     strand->Post([&, i] {
@@ -24,8 +23,7 @@ TEST(ThreadPoolTest, StrandRunsTasksInOrderOneAtATime) {
       seen.push_back(i);
     });
   }
-  strand->Post([&] { done.count_down(); });
-  done.wait();
+  AwaitOn(*strand, [] {});
 
   ASSERT_EQ(seen.size(), 1000U);
   for (int i = 0; i < 1000; ++i) {

@@ -3,11 +3,11 @@
 #include <gtest/gtest.h>
 
 #include <future>
-#include <latch>
 #include <string>
 #include <vector>
 
 #include "env/posix/thread_pool.h"
+#include "env/wait.h"
 
 namespace quorate::env {
 namespace {
@@ -17,15 +17,7 @@ using std::chrono::milliseconds;
 
 class PosixTimersTest : public testing::Test {
  protected:
-  // Runs `task` on the strand and waits for it.
-  void OnStrand(Task task) {
-    std::latch done(1);
-    strand_->Post([&] {
-      std::move(task)();
-      done.count_down();
-    });
-    done.wait();
-  }
+  void OnStrand(Task task) { AwaitOn(*strand_, std::move(task)); }
 
   ThreadPool pool_{{.name = "test", .threads = 2}};
   std::unique_ptr<Strand> strand_ = pool_.NewStrand();
@@ -46,18 +38,20 @@ TEST_F(PosixTimersTest, FiresOnItsStrandNotBeforeItsTime) {
 
 TEST_F(PosixTimersTest, FireInTheOrderInWhichTheyAreDue) {
   std::vector<std::string> order;
-  std::latch all(3);
+  std::promise<void> all;
   const auto note = [&](std::string name) {
     return [&, name = std::move(name)] {
       order.push_back(name);
-      all.count_down();
+      if (order.size() == 3) {
+        all.set_value();
+      }
     };
   };
 
   const auto third = timers_.After(milliseconds(30), *strand_, note("third"));
   const auto first = timers_.After(milliseconds(-1), *strand_, note("first"));
   const auto second = timers_.After(milliseconds(15), *strand_, note("second"));
-  all.wait();
+  all.get_future().wait();
 
   EXPECT_EQ(order, (std::vector<std::string>{"first", "second", "third"}));
 }

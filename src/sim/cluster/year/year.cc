@@ -309,8 +309,11 @@ void SimulatedYear::AwaitJobs() {
 // A stamp is due a day after the last one, and the hourly round must come after the tick that shows that.
 void SimulatedYear::LetChangesBeStamped() {
   constexpr seconds kTimeForAll(30);
+  constexpr seconds kTimeForTick(2);
   if (!failed() && ledger_.NeedsStamps()) {
     Leap(hours(26));
+    // Otherwise a follower would learn of the tick only after its round.
+    run_.Idle(kTimeForTick);
     Leap(minutes(61));
     run_.Idle(kTimeForAll + kWalksForAll * git_times_.walk);
     ledger_.NoteStamps();

@@ -19,7 +19,8 @@ using std::chrono::seconds;
 constexpr nanoseconds kQuiesced = std::chrono::milliseconds(4500);
 constexpr nanoseconds kIdleFor = kQuiesced;  // The log or a reader may still need what waits.
 constexpr nanoseconds kReviewEvery = seconds(30);
-constexpr int kPauseShare = 4;  // Pause this many times as long as the job took.
+constexpr int kPauseShare = 4;              // Pause this many times as long as the job took.
+constexpr std::chrono::hours kPauseMax(1);  // The job may have waited for a hung disk.
 constexpr nanoseconds kRetryAfter = seconds(60);
 constexpr int kRetryDoublings = 6;
 constexpr int kErasureAttempts = 12;
@@ -238,7 +239,7 @@ void Housekeeping::Start(std::shared_ptr<Partition> partition, bool prunes) {
     }
     Repack(*partition);
     const nanoseconds ended = deps_.env.clock.Monotonic();
-    pause_until_ = ended + kPauseShare * (ended - begun);
+    pause_until_ = ended + std::min<nanoseconds>(kPauseShare * (ended - begun), kPauseMax);
     partition.reset();
     running_ = false;
   });

@@ -49,6 +49,14 @@ std::optional<std::chrono::microseconds> FindRunningTime(const RunState& place) 
   return highest;
 }
 
+// A job that polls does not keep the scheduler from leaping, and would seem to take the whole leap.
+bool RunsJob(const RunState& place) {
+  return std::ranges::any_of(place.all_nodes(), [](const auto& node) {
+    const std::shared_ptr<NodeLife> life = node->life();
+    return life != nullptr && life->world().storage.load().running > 0;
+  });
+}
+
 }  // namespace
 
 SimulatedYear::SimulatedYear(SimulationRun& run)
@@ -195,8 +203,8 @@ void SimulatedYear::Leap(seconds time) {
     }
   }
   const std::optional<std::chrono::microseconds> before = FindRunningTime(place_);
-  for (milliseconds waited(0); !env::DeterministicScheduler::Mine()->TryLeap(time);
-       waited += kPause) {
+  for (milliseconds waited(0);
+       RunsJob(place_) || !env::DeterministicScheduler::Mine()->TryLeap(time); waited += kPause) {
     if (waited > kBusyMax) {
       Expect("the nodes are never idle");
       return;

@@ -226,7 +226,8 @@ UnixTime YearChecks::FindExpiryCutoff(UnixTime due) const {
   UnixTime cutoff = due - ledger_.keep;
   // Once the true time has reached that of a clock which was ahead, its changes look recent, and so do all later ones.
   for (const YearLedger::Episode& episode : ledger_.episodes) {
-    if (episode.ahead.count() > 0 && episode.ended + episode.ahead >= due - ledger_.keep &&
+    if (episode.ahead.count() > 0 &&
+        episode.ended + episode.ahead + episode.uncounted >= due - ledger_.keep &&
         !env::WallClock::IsFarAhead(episode.begun + episode.ahead, TrueNow())) {
       cutoff = std::min(cutoff, episode.begun - kDatedWithin);
     }

@@ -81,6 +81,10 @@ void YearLedger::NoteUncounted(std::chrono::microseconds time) {
   for (Deleted& one : deleted) {
     one.dated += time;
   }
+  for (Episode& episode : episodes) {
+    episode.uncounted += std::clamp<std::chrono::microseconds>(
+        TrueNow() - (std::max(episode.begun, episode.ended) + episode.ahead), kNoTime, time);
+  }
 }
 
 void YearLedger::NoteForcedPush(YearRepository& repository, UnixTime begun) {

@@ -75,6 +75,8 @@ struct YearLedger {
     UnixTime begun{};
     UnixTime ended{};
     std::chrono::seconds ahead{};
+    // What the running time has lacked since the true time reached the last time of that clock.
+    std::chrono::microseconds uncounted{};
   };
 
   // A clock is wrong by `by` from now on; 0: all are right again. That shortens no period.
